@@ -105,7 +105,7 @@ pub use crate::publish::subscription::Subscription;
 pub use crate::receipts::quorum::Quorum;
 pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
-pub use crate::store::disk::{Disk, FileDisk};
+pub use crate::store::disk::{Disk, FileDisk, Whereabouts};
 pub use crate::store::durable_state::DurableState;
 #[doc(hidden)]
 pub use crate::store::inspect::Inspection;

@@ -15,6 +15,7 @@ use crate::sys::real_files::RealFiles;
 /// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
 const NEW_SUFFIX: &str = ".plasmid-new";
+const DISPLACED_SUFFIX: &str = ".plasmid-displaced";
 
 /// The storage of one host: a file that is appended to, and occasionally replaced by a new file.
 /// Most programs use a [`FileDisk`], through [`DurableState::new`](crate::DurableState::new).
@@ -79,16 +80,16 @@ pub trait Disk: fmt::Debug + Send {
     /// Any I/O error.
     fn sync_place(&mut self) -> io::Result<()>;
 
-    /// Whether the next host would still find the current file, as this disk has written it. If
-    /// not, the host writes a new one. It asks before it stores changes, at each tick, and when it
-    /// closes. The default is `true`.
+    /// Whether the next host would still find the current file, as this disk has written it. The
+    /// host asks before it stores changes, at each tick, and when it closes. The default is
+    /// [`Whereabouts::InPlace`].
     ///
     /// # Errors
     ///
     /// Any I/O error. [`io::ErrorKind::AlreadyExists`] if another host has taken the place of the
     /// file. The host then refuses writes, and asks again at each write and each tick.
-    fn is_in_place(&mut self) -> io::Result<bool> {
-        Ok(true)
+    fn whereabouts(&mut self) -> io::Result<Whereabouts> {
+        Ok(Whereabouts::InPlace)
     }
 
     /// A random number that stays the same from one host to the next, as long as each finds the
@@ -102,6 +103,19 @@ pub trait Disk: fmt::Debug + Send {
     }
 }
 
+/// What has become of the current file of a [`Disk`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Whereabouts {
+    /// The next host would find it.
+    InPlace,
+    /// Another program has deleted, renamed or overwritten it. The host writes a new one.
+    Lost,
+    /// It is whole, but its directory has moved. The next host may look in either place, so this
+    /// one goes on with the file, and warns.
+    Moved,
+}
+
 /// A [`Disk`] backed by a local file. A lock file in the same directory prevents other hosts from
 /// opening the file at the same time.
 ///
@@ -111,6 +125,8 @@ pub struct FileDisk {
     fs: Arc<dyn FileSystem>,
     /// The path is absolute, so it stays valid when the process changes its working directory.
     path: PathBuf,
+    /// The identity of the directory that has the lock file.
+    directory: Option<[u64; 2]>,
     /// The current file, once this disk has written it.
     current: Option<File>,
     sample: Sample,
@@ -158,7 +174,8 @@ impl FileDisk {
             _ => failed(error),
         })?;
         let sample = Sample::default();
-        Ok(FileDisk { fs, path, current: None, sample, new: None, lineage: None, lock })
+        let directory = identify_directory(&*fs, &path);
+        Ok(FileDisk { fs, path, directory, current: None, sample, new: None, lineage: None, lock })
     }
 
     fn file(&mut self) -> io::Result<(&File, &mut Sample)> {
@@ -175,20 +192,43 @@ impl FileDisk {
 
     /// Whether `path` still names `file`. Unlike `is_at`, this takes no error for a removal.
     fn is_named(&self, file: &File, path: &Path) -> io::Result<bool> {
-        let identity = file.stat()?.identity;
+        let open = file.stat()?;
         match self.fs.stat(path) {
-            Ok(named) => Ok(named.identity == identity),
+            Ok(named) => Ok(named.identity == open.identity),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
             // A process that has given up its privileges can still use its open files.
-            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(true),
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(!open.is_deleted),
             Err(error) => Err(error),
         }
+    }
+
+    /// Whether the files have left the path together with their directory. A `chroot` or a lazy
+    /// unmount looks the same.
+    fn has_moved(&self) -> io::Result<bool> {
+        let Some(file) = &self.current else { return Ok(false) };
+        let is_vacant =
+            self.fs.stat(&self.path).is_err_and(|it| it.kind() == io::ErrorKind::NotFound);
+        Ok(is_vacant
+            && identify_directory(&*self.fs, &self.path) != self.directory
+            && !file.stat()?.is_deleted)
+    }
+
+    /// Gives another name to a file that somebody has put in the place of the current one.
+    fn spare_foreign_file(&self) -> io::Result<()> {
+        if let Some(file) = &self.current
+            && !self.is_named(file, &self.path)?
+            && self.has_foreign_file()?
+        {
+            let suffix = format!("{DISPLACED_SUFFIX}-{:016x}", self.fs.random()?);
+            self.fs.rename(&self.path, &with_suffix(&self.path, &suffix))?;
+        }
+        Ok(())
     }
 
     /// Locks a new lock file, if the old one has lost its name. Fails if another host has opened
     /// the path since then. That host may have ended, but its file still has its writes.
     fn keep_lock(&mut self) -> io::Result<()> {
-        if self.has_lock()? {
+        if self.has_lock()? || self.has_moved()? {
             return Ok(());
         }
         let directory = self.path.parent().unwrap_or(&self.path);
@@ -202,6 +242,7 @@ impl FileDisk {
             return Err(taken());
         }
         lock.sync_names_above(directory)?;
+        self.directory = identify_directory(&*self.fs, &self.path);
         let former = std::mem::replace(&mut self.lock, lock);
         if let Some(lineage) = self.lineage.take() {
             // Somebody may only have moved the former lock file, and could put it back.
@@ -227,6 +268,10 @@ impl FileDisk {
             Err(error) => Err(error),
         }
     }
+}
+
+fn identify_directory(fs: &dyn FileSystem, state: &Path) -> Option<[u64; 2]> {
+    Some(fs.stat(state.parent()?).ok()?.identity)
 }
 
 fn taken() -> io::Error {
@@ -300,6 +345,10 @@ impl Disk for FileDisk {
 
     fn create(&mut self) -> io::Result<()> {
         self.keep_lock()?;
+        if !self.has_lock()? {
+            return Err(io::Error::new(io::ErrorKind::NotFound, "its directory has moved"));
+        }
+        self.spare_foreign_file()?;
         let mut rights = Rights::Like(&self.path);
         // A removed file takes its permissions along, and its contents may be confidential.
         if self.sample.is_written()
@@ -357,10 +406,16 @@ impl Disk for FileDisk {
         }
     }
 
-    fn is_in_place(&mut self) -> io::Result<bool> {
+    fn whereabouts(&mut self) -> io::Result<Whereabouts> {
         self.keep_lock()?;
-        let Some(file) = &self.current else { return Ok(false) };
-        Ok(self.is_named(file, &self.path)? && self.sample.fits(file)?)
+        let Some(file) = &self.current else { return Ok(Whereabouts::Lost) };
+        if self.is_named(file, &self.path)? && self.sample.fits(file)? {
+            Ok(Whereabouts::InPlace)
+        } else if self.has_moved()? {
+            Ok(Whereabouts::Moved)
+        } else {
+            Ok(Whereabouts::Lost)
+        }
     }
 
     fn lineage(&self) -> Option<u64> {

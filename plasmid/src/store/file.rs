@@ -47,7 +47,7 @@ use std::io;
 use std::path::PathBuf;
 
 use crate::error::{Error, FileError};
-use crate::store::disk::Disk;
+use crate::store::disk::{Disk, Whereabouts};
 use crate::sys::crc32c;
 
 const MAGIC: [u8; 16] = *b"plasmid state\n\0\0";
@@ -182,11 +182,22 @@ impl File {
         self.is_trusted
     }
 
-    /// Ends the trust in this file if another program has deleted, moved or overwritten it.
-    pub(crate) fn check_place(&mut self) -> Result<(), Error> {
-        let is_in_place = self.disk.is_in_place();
-        self.is_trusted &= is_in_place.map_err(|error| self.io_error("write to", &error))?;
-        Ok(())
+    /// Ends the trust in this file if another program has deleted, renamed or overwritten it.
+    /// Returns a warning if its directory has moved.
+    pub(crate) fn check_place(&mut self) -> Result<Option<String>, Error> {
+        match self.disk.whereabouts().map_err(|error| self.io_error("write to", &error))? {
+            Whereabouts::InPlace => {}
+            Whereabouts::Lost => self.is_trusted = false,
+            Whereabouts::Moved => {
+                let path = self.path.clone().unwrap_or_default();
+                return Ok(Some(format!(
+                    "the directory of the state file '{}' has moved. This host still writes to \
+                     the moved file: move it back, or give the next host the new path",
+                    path.display()
+                )));
+            }
+        }
+        Ok(None)
     }
 
     /// Appends one frame, without syncing. After an error, the next frame overwrites this one.

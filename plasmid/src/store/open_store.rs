@@ -219,7 +219,9 @@ impl Store {
 
     /// Writes what a shortage has left undone, and then the host's pending changes.
     fn save(&mut self, host: &Lock) -> Result<(), Error> {
-        self.any_file()?.check_place()?;
+        if let Some(warning) = self.any_file()?.check_place()? {
+            host.write(|host| host.warn("moved file", warning))?;
+        }
         if !self.any_file()?.is_trusted() {
             self.replace(host)?;
         }

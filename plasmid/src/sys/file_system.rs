@@ -190,6 +190,8 @@ pub(crate) struct Stat {
     pub(crate) modified: Duration,
     /// The time of the last change of any kind, which no program can set. `None` on Windows.
     pub(crate) changed: Option<Duration>,
+    /// Whether the file has lost its last name, so that it ends when it is closed.
+    pub(crate) is_deleted: bool,
 }
 
 impl Stat {
@@ -208,6 +210,7 @@ impl Stat {
             identity: [0; 2],
             modified: modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
             changed: None,
+            is_deleted: false,
         }
     }
 }

@@ -264,6 +264,39 @@ fn a_host_writes_its_file_again_and_keeps_its_slot_after_its_directory_is_remove
 
 #[cfg(unix)]
 #[test]
+fn a_host_keeps_its_file_and_warns_when_the_directory_has_moved() {
+    let dir = TempDir::new("moved");
+    let [old, new] = ["old", "new"].map(|name| dir.0.join(name));
+    let open = |dir: &Path| Host::open("a", Config::default(), DurableState::new(dir.join("s")));
+    fs::create_dir(&old).expect("a directory");
+    let host = open(&old).expect("the file opens");
+    host.keep_warnings();
+    fs::rename(&old, &new).expect("a free name");
+    host.set("key", "late").expect("the disk works");
+    let warning = host.change(|host| host.take_lost_writes()).expect("an open host");
+    assert!(warning.is_some_and(|text| text.contains("has moved")));
+    host.close().expect("the disk works");
+    assert!(!old.exists());
+    assert_eq!(open(&new).expect("the file opens").get("key"), Ok(Some(b"late".into())));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_file_that_is_moved_over_that_of_a_running_host_is_not_destroyed() {
+    let dir = TempDir::new("displaced");
+    let open = |path| Host::open("a", Config::default(), DurableState::new(path));
+    let host = open(dir.file()).expect("the file opens");
+    fs::write(dir.0.join("backup"), "the only backup").expect("room");
+    fs::rename(dir.0.join("backup"), dir.file()).expect("a file");
+    host.set("key", "late").expect("the disk works");
+    host.close().expect("the disk works");
+    assert_eq!(open(dir.file()).expect("the file opens").get("key"), Ok(Some(b"late".into())));
+    let mut files = fs::read_dir(&dir.0).expect("a directory").flatten();
+    assert!(files.any(|file| fs::read(file.path()).is_ok_and(|it| it == b"the only backup")));
+}
+
+#[cfg(unix)]
+#[test]
 #[ignore = "needs root"]
 fn new_files_have_the_owner_of_the_old_one() {
     use std::os::unix::fs::{MetadataExt as _, chown};

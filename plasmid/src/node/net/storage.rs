@@ -78,7 +78,7 @@ pub(super) fn syncer(
         let Job::Sync { copies, addresses } = job else { return Ok(Stored::default()) };
         let mut stored = sync(&host, has_file, *copies, wall_clock())?;
         if let Some(path) = &path
-            && (*addresses != written || !path.exists())
+            && (*addresses != written || matches!(path.try_exists(), Ok(false)))
             && !addresses.is_empty()
         {
             match address_file::write(path, addresses) {

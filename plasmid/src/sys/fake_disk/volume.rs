@@ -224,6 +224,7 @@ impl Volume {
             identity: [1, inode.number],
             modified: inode.modified,
             changed: if self.manners.is_windows() { None } else { Some(inode.changed) },
+            is_deleted: !self.names.values().any(|named| *named == file),
         }
     }
 

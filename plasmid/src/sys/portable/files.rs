@@ -185,8 +185,10 @@ pub(crate) fn create_pipe(_: &Path) -> io::Result<()> {
 #[cfg(windows)]
 pub(crate) fn stat(file: &File) -> io::Result<Stat> {
     // Use 0 for the volume, because Wine forgets the volume of an open file that is renamed.
-    let identity = [0, winapi_util::file::information(file)?.file_index()];
-    Ok(Stat { identity, ..Stat::portable(&file.metadata()?) })
+    let information = winapi_util::file::information(file)?;
+    let identity = [0, information.file_index()];
+    let is_deleted = information.number_of_links() == 0;
+    Ok(Stat { identity, is_deleted, ..Stat::portable(&file.metadata()?) })
 }
 
 #[cfg(not(windows))]

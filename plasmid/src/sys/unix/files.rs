@@ -245,6 +245,7 @@ fn describe(file: &Metadata) -> Stat {
         owner: file.uid(),
         identity: [file.dev(), file.ino()],
         changed: Some(changed),
+        is_deleted: file.nlink() == 0,
         ..Stat::portable(file)
     }
 }
