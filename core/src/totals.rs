@@ -205,9 +205,12 @@ impl Totals {
         self.store.pack_version(&data.state, key).is_some()
     }
 
-    /// Whether a value has the form of a pack.
+    /// Whether a value is a pack with at least one valid record.
     pub(crate) fn has_records(value: &[u8]) -> bool {
-        value.starts_with(text::PACK) || value.starts_with(legacy::PACK)
+        let mut count = 0;
+        text::read(b"", value, |_, _| count += 1);
+        legacy::read_pack(value, |_, _| count += 1);
+        count > 0
     }
 
     /// Handles a program's set of a pack's key: keeps the pack, and returns its version. If `value`
