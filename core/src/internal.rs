@@ -64,8 +64,10 @@ impl Host {
 
     /// Whether peers take the own map of this `generation`, as far as the host knows. A peer that
     /// has evicted it, or knows a later one, asks for none of its updates. So it seems to have all.
+    /// That is true enough for a map without keys and messages.
     pub fn is_accepted_in(&self, generation: u64) -> bool {
-        generation == self.generation() && !self.identity.awaits_renewal(self.view().own())
+        let own = self.view().own();
+        own.log.keys() == 0 || generation == own.generation && !self.identity.awaits_renewal(own)
     }
 
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`

@@ -267,7 +267,11 @@ impl WaitSeen {
             let missing = ids.iter().filter(|id| goal.verdict(host, receipts, id).is_none());
             (ids.len(), missing.map(|id| id.to_vec()).collect::<Vec<_>>())
         })?;
+        let is_accepted = self.host.read(|host| host.is_accepted_in(host.generation()))?;
         let text = match &missing[..] {
+            _ if !is_accepted => "the peers ignore the own keys of this host for now, because it \
+                                  was evicted, or because another process has its id"
+                .into(),
             _ if count.is_searching => {
                 "the node is not ready, so it may not know all members".into()
             }
