@@ -183,9 +183,11 @@ fn objection(
         return None;
     }
     match held {
-        // The host holds this value or a later one, and knows that even that is dead.
+        // The host holds this value or a later one, and knows that even that is dead. The span
+        // lets the writer notice if the proof comes from an earlier process with its id.
         Some(held) if held.is_set_aside() && version <= held.version => {
-            Some(Objection { key, version, span: (version, version) })
+            let span = ledger.span_around(keys.env().short(write.writer), version);
+            Some(Objection { key, version, span })
         }
         // The ledger (the record of replaced versions) proves nothing about a value that is held.
         Some(held) if held.version == version => None,

@@ -87,6 +87,11 @@ impl Ledger {
         self.spans.of_writer(writer, version).or(self.own.filter(covers))
     }
 
+    /// The ends of the span of `writer` that covers `version`, or else that version twice.
+    pub(crate) fn span_around(&self, writer: ShortId, version: u64) -> (u64, u64) {
+        self.of_writer(writer, version).map_or((version, version), |span| (span.from, span.to))
+    }
+
     /// If a span of `writer` covers `version`, returns a version after which the writer's spans
     /// leave a gap of at least a millisecond. (The high bits of a version are a time.)
     pub(crate) fn covered_until(&self, writer: ShortId, version: u64) -> Option<u64> {

@@ -126,6 +126,23 @@ fn a_delete_from_a_clock_that_was_years_ahead_keeps_no_later_value_away() {
 }
 
 #[test]
+fn a_successor_with_an_earlier_clock_loses_no_write_that_a_relay_has_set_aside() {
+    let time = Time::new();
+    let (mut member, mut earlier) = (time.start("member"), time.start("writer"));
+    set(&mut earlier, "old");
+    time.pass(10_000);
+    overflow(&mut earlier);
+    rounds(&mut earlier, &mut member, 2);
+    let (mut writer, mut relay) = (time.start_with("writer", config(), 5_000), time.start("relay"));
+    set(&mut writer, "flag");
+    rounds(&mut writer, &mut relay, 1);
+    rounds(&mut relay, &mut member, 3);
+    assert_eq!(set_aside(&relay), ["flag"]);
+    rounds(&mut writer, &mut relay, 4);
+    assert!(has(&writer, "flag") && has(&relay, "flag"));
+}
+
+#[test]
 fn a_follower_cannot_object() {
     let time = Time::new();
     let (mut member, [stored, ..]) = missed_delete(&time);
