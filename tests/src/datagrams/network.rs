@@ -108,7 +108,7 @@ impl<P: Process> Network<P> {
     pub fn new(seed: u64) -> Self {
         Network {
             processes: Vec::new(),
-            now_ms: 1_800_000_000_000 + seed * 77_777,
+            now_ms: 1_800_000_000_000 + seed % 100_000 * 77_777,
             delay_ms: (10, 10),
             loss: Box::new(|_, _| 0.0),
             sent: Vec::new(),

@@ -113,7 +113,7 @@ fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
         cluster.advance(SECOND / 500);
         cluster.stop(MEMBER);
         // A write that the member has yet to receive makes the two states differ.
-        cluster.advance(Duration::from_micros(seed * 20));
+        cluster.advance(Duration::from_micros(seed % 16 * 20));
         if seed % 2 == 0 {
             cluster.host(WRITER).expect("a node").set("load", "1").expect("an open host");
         }
@@ -179,9 +179,9 @@ fn a_script_beside_a_member_that_does_not_listen_delivers_or_warns() {
         let mut cluster = machine(&[MEMBER]);
         cluster.nodes[MEMBER].port = None;
         cluster.start(MEMBER);
-        cluster.advance(Duration::from_millis(seed * 997));
+        cluster.advance(Duration::from_millis(seed % 16 * 997));
         cluster.start(WRITER);
-        cluster.advance(Duration::from_millis(seed * 100));
+        cluster.advance(Duration::from_millis(seed % 16 * 100));
         cluster.set_flag(WRITER, "flag");
         assert_eq!(loss(&mut cluster, WRITER).is_none(), cluster.has_flag(MEMBER, "flag"));
     });
