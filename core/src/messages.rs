@@ -179,6 +179,7 @@ impl Messages {
 
     fn expire(&mut self, data: &mut Data, step_ms: u64) {
         let (kept_ms, now_us) = (self.kept_ms(), data.state.copies.senders.ticked.uptime_us);
+        self.inbox.doubt_failed_senders(&data.state);
         for short in self.inbox.take_stale(&mut data.state.view) {
             data.state.copies_mut().drop_messages(short, u64::MAX);
         }

@@ -8,7 +8,7 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::ground::membership::Status;
+use crate::ground::membership::{MemberState, Status};
 use crate::maps::copy::Replica;
 use crate::maps::senders::{Gone, Sender, SenderClock};
 use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
@@ -26,6 +26,9 @@ const MAX_GONE: usize = 1024;
 /// A peer that was out of touch for longer than this is not told of the senders that are gone.
 pub(super) const GONE_US: u64 = 3_600_000_000;
 
+/// A member whose messages arrive after it has failed has this long to return.
+const RETURN_US: u64 = 10_000_000;
+
 /// A sender whose messages have lately arrived.
 #[derive(Clone, Copy, Debug)]
 struct Recent {
@@ -34,6 +37,8 @@ struct Recent {
     stage: Stage,
     /// The uptime at which this host drops the messages from its copy, if the sender has not.
     until_us: u64,
+    /// If the sender had already failed: the uptime at which it counts as broken off again.
+    doubted_at_us: Option<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -106,8 +111,14 @@ impl Inbox {
         let (now_us, kept_ms) = (arrival.now.uptime_us, header.kept_ms);
         let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
-        let recent =
-            Recent { generation: copy.generation, header, stage, until_us: now_us + left_us };
+        let has_failed = copy.extras.member_state == MemberState::Failed;
+        let recent = Recent {
+            generation: copy.generation,
+            header,
+            stage,
+            until_us: now_us + left_us,
+            doubted_at_us: has_failed.then_some(now_us + RETURN_US),
+        };
         self.recent.insert(short, recent);
         if !view.copies.senders.gone.is_empty() && view.copies.senders.entry(short).stamped == 0 {
             // A process that sends under a new map is not gone, although its old map is.
@@ -184,6 +195,26 @@ impl Inbox {
             let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
             let arrival = Arrival { now, clock, acquaintance_ms: 0 };
             self.queues.add_gap(id, |start| start.judge(last, &arrival));
+        }
+    }
+
+    /// Gives readers a gap for each member that has sent messages after its failure, and has not
+    /// returned. The gap for its failure stands before those messages, so it covers no later ones.
+    pub(super) fn doubt_failed_senders(&mut self, view: &View) {
+        let now_us = view.copies.senders.ticked.uptime_us;
+        let mut due = Vec::new();
+        for (short, recent) in &mut self.recent {
+            if recent.doubted_at_us.take_if(|at_us| *at_us <= now_us).is_some() {
+                due.push(*short);
+            }
+        }
+        for short in due {
+            if let Some(copy) = view.copies.at(short)
+                && copy.status == Status::Present
+                && copy.extras.member_state == MemberState::Failed
+            {
+                self.on_broken_off(view, short, &copy.id, true);
+            }
         }
     }
 

@@ -58,6 +58,22 @@ fn messages_are_no_keys() {
 }
 
 #[test]
+fn messages_that_arrive_after_their_sender_has_failed_end_with_a_gap_unless_it_returns() {
+    for state in [MemberState::Failed, MemberState::Alive] {
+        let (mut a, mut b, reader) = pair();
+        post(&mut a, &["one"]);
+        sync(&mut a, &mut b, ALL);
+        b.mark(b"a", MemberState::Failed);
+        post(&mut a, &["two"]);
+        sync(&mut a, &mut b, ALL);
+        assert_eq!(read(&mut b, reader), ["one", "gap a", "two"]);
+        b.mark(b"a", state);
+        wait(&mut b, 0..12);
+        assert_eq!(read(&mut b, reader).contains(&"gap a".into()), state == MemberState::Failed);
+    }
+}
+
+#[test]
 fn a_sender_drops_its_oldest_messages() {
     for (len, sent, kept) in [(6, 120_000, 110_000), (1_000_000, 20, 16)] {
         let (mut a, mut b, reader) = pair();
