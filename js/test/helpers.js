@@ -59,8 +59,19 @@ async function listen(t, server = createServer(), connectTo = connect) {
 /** Create a temporary directory that is removed after the test. */
 function tempDir(t) {
   const path = mkdtempSync(join(tmpdir(), 'plasmid-'))
-  t.after(() => rmSync(path, { recursive: true, force: true }))
+  t.after(() => remove(path))
   return path
+}
+
+/** Remove a directory, even if a node that has not closed yet writes its state file again. */
+function remove(path) {
+  for (;;) {
+    try {
+      return rmSync(path, { recursive: true, force: true })
+    } catch (error) {
+      if (error.code !== 'ENOTEMPTY') throw error
+    }
+  }
 }
 
 /** Return the source code of a program that calls `work(plasmid, argument)`. */

@@ -17,7 +17,7 @@ def run_python(release: Release, *arguments: str) -> None:
 
 def run_js(release: Release, name: str, titles: str | None) -> None:
     """Run the tests of a file whose titles match a pattern, or all of them."""
-    flags = ["--test", "--test-reporter=tap"]
+    flags = ["--test", "--test-reporter=tap", f"--require={HERE / 'programs/patient_removal.cjs'}"]
     flags += [f"--test-name-pattern={titles}"] if titles else []
     python = {"VENV": str(ROOT / ".venv")}
     printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js", env=python)
