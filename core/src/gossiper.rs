@@ -336,18 +336,12 @@ impl Gossiper {
 
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
     /// the same ticket asks again only after a while.
-    pub(crate) fn ask(
-        &mut self,
-        host: &Host,
-        ticket: u64,
-        count: usize,
-        is_open: impl Fn(ShortId) -> bool,
-    ) {
+    pub(crate) fn ask(&mut self, ticket: u64, count: usize, is_open: impl Fn(ShortId) -> bool) {
         if ticket != self.asking.0 || self.now >= self.asking.1 {
             self.asking = (ticket, self.now + self.pace.retry_ms());
             for callee in self.members.pick(&mut self.rng, count, is_open) {
                 if let Some(member) = callee.member {
-                    self.audits.begin(member, ticket, host.generation());
+                    self.audits.begin(member, ticket);
                 }
                 self.call(callee, Purpose::Audit);
             }
@@ -704,7 +698,7 @@ impl Gossiper {
         }
         let is_going = host.has_stopped || host.view().own().status == Status::Left;
         if is_going && self.farewell != Some(farewell_ticket(host)) {
-            self.ask(host, farewell_ticket(host), FAREWELLS, |_| true);
+            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
         host.is_searching = host.is_searching && self.is_searching(host);
         if !self.is_ready() {

@@ -484,8 +484,8 @@ impl ParticipantDelta<'_> {
 impl Gossiper {
     /// Asks up to `count` of these `members` to confirm the host's state. Repeat the call with the
     /// same ticket before each `transmit`, until enough have confirmed.
-    pub fn confirm(&mut self, host: &Host, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
-        self.ask(host, ticket, count, |member| members.contains(&member));
+    pub fn confirm(&mut self, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
+        self.ask(ticket, count, |member| members.contains(&member));
     }
 
     /// Whether a closed host still has to tell its members that it has stopped.

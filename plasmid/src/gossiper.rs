@@ -243,7 +243,7 @@ impl Gossiper {
                 );
             }
         })?;
-        self.host.read(|host| self.core.confirm(host, ticket, count, &members))?;
+        self.core.confirm(ticket, count, &members);
         Ok(count > 0)
     }
 

@@ -60,8 +60,8 @@ enum Question {
 #[derive(Debug, Default)]
 struct Audit {
     ticket: u64,
-    /// The generation of this host when the audit has begun.
-    generation: u64,
+    /// The generation of this host at the first question.
+    generation: Option<u64>,
     /// The nonce of the process that has answered so far.
     process: Option<u64>,
     question: Question,
@@ -80,9 +80,8 @@ pub(super) struct Audits(BTreeMap<ShortId, Audit>);
 
 impl Audits {
     /// Begins an audit of a member. An audit that is already running goes on with its old ticket.
-    pub(super) fn begin(&mut self, member: ShortId, ticket: u64, generation: u64) {
-        let audit = Audit { ticket, generation, next: Some(0), ..Audit::default() };
-        self.0.entry(member).or_insert(audit);
+    pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
+        self.0.entry(member).or_insert(Audit { ticket, next: Some(0), ..Audit::default() });
     }
 
     pub(super) fn has(&self, member: ShortId) -> bool {
@@ -100,7 +99,11 @@ impl Audits {
         view: &View,
         len: usize,
     ) -> Option<(Writer, Option<Ages>)> {
-        let audit = self.0.get_mut(&member).filter(|audit| !audit.open.is_empty())?;
+        let audit = self.0.get_mut(&member)?;
+        audit.generation.get_or_insert(view.generation());
+        if audit.open.is_empty() {
+            return None;
+        }
         let writer = |kind| Writer::new(kind, view.env.cluster, view.sender(), len);
         Some(match audit.stuck.last() {
             Some(wanted) => audit.offer(*wanted, view, writer(Kind::Ack)),
@@ -113,7 +116,7 @@ impl Audits {
         let view = host.view();
         let peer = answer.sender;
         let mut audit = self.0.remove(&peer.short)?;
-        if !host.is_accepted_in(audit.generation) {
+        if !host.is_accepted_in(audit.generation.unwrap_or(view.generation())) {
             return None;
         }
         // Abandon the audit if the member does not say how much it lacks (it is leaving or
