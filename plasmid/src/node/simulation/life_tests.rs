@@ -50,9 +50,10 @@ fn forget_an_unsent_delete(shares_memory: bool, seed: u64) -> Cluster {
     cluster.advance(SECOND);
     let host = cluster.host(5).expect("a running node").clone();
     expect_write(host.shared().delete("flag"));
-    for number in 0..=REMEMBERED {
+    for number in 0..3 * REMEMBERED {
         expect_write(host.shared().delete(number.to_string()));
     }
+    assert_eq!(host.view().expect("a host").shared_write(b"flag"), None);
     cluster.perform_actions(5);
     cluster
 }
