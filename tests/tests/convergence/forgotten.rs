@@ -99,6 +99,8 @@ fn a_host_that_has_set_a_value_aside_keeps_it_away_after_the_deleter_has_gone() 
     let [stored, ..] = Disk::new(&mut member).forms(&mut member);
     delete(&mut script, "flag");
     overflow(&mut script);
+    // The member lacks this value, so it cannot take the script's ledger.
+    set(&mut script, "done");
     // One round finds the value, and a push carries the objection.
     let link = Link::new([&mut member, &mut script], Rounds::Many, Mode::PushPull);
     link.with_pushes().round();
@@ -117,7 +119,7 @@ fn a_delete_from_a_clock_that_was_years_ahead_keeps_no_later_value_away() {
     ahead.tick(now + Duration::from_secs(3 * 365 * 86_400));
     set(&mut ahead, "flag");
     delete(&mut ahead, "flag");
-    overflow(&mut ahead);
+    (0..3).for_each(|_| overflow(&mut ahead));
     ahead.tick(now);
     writer.tick(now);
     set(&mut writer, "flag");

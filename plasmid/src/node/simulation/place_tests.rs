@@ -315,10 +315,10 @@ fn each_listener_adds_capacity_and_nobody_keeps_calling() {
 #[test]
 fn a_full_listener_makes_room_for_a_new_one_so_that_no_change_takes_a_detour() {
     with_seeds(2, |seed| {
-        let mut cluster = plan(3 + 22, 1, 1, seed);
+        let mut cluster = plan(3 + 23, 1, 1, seed);
         cluster.nodes[3..].iter_mut().for_each(|node| node.port = None);
         cluster.nodes.iter_mut().for_each(|node| node.max_inbound = 12);
-        (0..25).filter(|at| *at != 2).for_each(|at| cluster.start(at));
+        (0..26).filter(|at| *at != 2).for_each(|at| cluster.start(at));
         cluster.advance(60 * SECOND);
         cluster.start(2);
         cluster.advance(60 * SECOND);
@@ -327,7 +327,7 @@ fn a_full_listener_makes_room_for_a_new_one_so_that_no_change_takes_a_detour() {
             cluster.follow();
             cluster.write(listener);
             cluster.advance(SECOND / 10);
-            assert_eq!(cluster.record.latencies.len(), 24);
+            assert_eq!(cluster.record.latencies.len(), 25);
             assert!(cluster.latency(100) < 3 * MS, "listener {listener}");
         }
     });
