@@ -196,17 +196,38 @@ fn keys(visit: &Visit, prefix: &[u8]) -> Result<BTreeSet<Vec<u8>>> {
 /// Prints the edits that would change something.
 fn print(out: &mut Output, visit: &Visit, edits: &[Edit<'_>]) -> Result {
     let view = visit.host().view()?;
+    let merging = keys_with_new_totals(visit, edits)?;
     for edit in edits {
         let (name, value) = match (*edit, entries::get(&view, None, edit.key())?) {
             (Edit::Set(new), Some(old)) if *new == old => continue,
             (Edit::Set(new), old) => (old.map_or("add", |_| "change"), Some(&*new.value)),
-            (Edit::Merge(new), Some(old)) if new.value == old.value => continue,
+            (Edit::Merge(new), _) if !merging.contains(&new.key) => continue,
             (Edit::Merge(new), _) => ("merge", Some(&*new.value)),
             (Edit::Delete(_), _) => ("delete", None),
         };
         out.change(name, edit.key(), value)?;
     }
     Ok(())
+}
+
+/// Tries the merges on a copy of the state. Returns the keys of those that change a total.
+fn keys_with_new_totals(visit: &Visit, edits: &[Edit<'_>]) -> Result<BTreeSet<Vec<u8>>> {
+    let mut keys = BTreeSet::new();
+    if !edits.iter().any(|edit| matches!(edit, Edit::Merge(_))) {
+        return Ok(keys);
+    }
+    let config = visit.host().read(|host| host.config().clone())?;
+    let copy = plasmid::Host::restore(&visit.host().snapshot()?, config)?;
+    copy.tick()?;
+    for edit in edits {
+        let Edit::Merge(entry) = edit else { continue };
+        let writes_before = copy.read(Host::shared_write_count)?;
+        copy.shared().set(&entry.key, &entry.value)?;
+        if copy.read(Host::shared_write_count)? > writes_before {
+            keys.insert(entry.key.clone());
+        }
+    }
+    Ok(keys)
 }
 
 /// Makes the edits. Returns the number of members that have confirmed them.

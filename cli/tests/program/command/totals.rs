@@ -88,13 +88,18 @@ fn no_command_claims_to_change_a_key_that_holds_totals() {
 }
 
 #[test]
-fn a_dry_run_shows_that_an_import_only_merges_totals() {
+fn a_dry_run_shows_only_the_merges_that_change_a_total() {
     let (cluster, key) = cluster_with_total();
     let export = cluster.run("export").ok();
     assert_eq!(cluster.feed("import - --dry-run", export.as_bytes()).ok(), "");
     cluster.host().totals("hits/").add("alice", 1, HOUR).expect("a share");
+    assert_eq!(cluster.feed("import - --dry-run", export.as_bytes()).ok(), "");
+
+    let (other, other_key) = cluster_with_total();
+    let export = other.run("export").ok().replace(&other_key, &key);
     let listed = cluster.feed("import - --dry-run", export.as_bytes()).ok();
     assert!(listed.starts_with(&format!("merge\t{key}\t")), "{listed}");
-    cluster.feed("import -", export.as_bytes()).ok();
     assert_eq!(cluster.run("total hits/alice").ok(), "4\n");
+    cluster.feed("import -", export.as_bytes()).ok();
+    assert_eq!(cluster.run("total hits/alice").ok(), "7\n");
 }
