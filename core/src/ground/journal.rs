@@ -284,7 +284,8 @@ mod tests {
 
     #[test]
     fn the_changes_do_not_depend_on_the_expected_number() {
-        let (mut journal, mut rng) = (Journal::new(10_000), fastrand::Rng::with_seed(first_seed()));
+        let mut journal = Journal::new(10_000);
+        let mut rng = fastrand::Rng::with_seed(first_seed());
         let mut shorts: Vec<ShortId> = (0..300).map(|_| rng.u64(..)).collect();
         shorts.extend([0, 1, ShortId::MAX]);
         let mut oracle = BTreeMap::new();
