@@ -76,7 +76,7 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
         (_, Peer, _, Some(Withheld::Displaced)) if !is_stub => Rank::Unopposed,
         // The key was written again after the clock was corrected.
         (_, File, Sound, Some(Withheld::Ahead)) => Rank::Unopposed,
-        (_, File, Sound, None | Some(Withheld::Displaced)) if is_held_ahead => Rank::Unopposed,
+        (_, File, Sound, _) if is_held_ahead => Rank::Unopposed,
         // A file stores the same write again when the reason to withhold it has changed.
         (Ordering::Equal, File, Ahead | Dead, mark) if mark != trust.mark() => Rank::Unopposed,
         (Ordering::Equal, File, Ahead | Dead, _) => Rank::Loses,

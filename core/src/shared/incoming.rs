@@ -183,6 +183,9 @@ fn objection(
         return None;
     }
     match held {
+        // The held write is dated too far ahead and may never take effect, so it proves nothing.
+        Some(held) if held.withheld == Some(Withheld::Ahead) => None,
+        Some(held) if version < held.version && is_ahead(held.version) => None,
         // The host holds this value or a later one, and knows that even that is dead. The span
         // lets the writer notice if the proof comes from an earlier process with its id.
         Some(held) if held.is_set_aside() && version <= held.version => {
@@ -191,8 +194,6 @@ fn objection(
         }
         // The ledger (the record of replaced versions) proves nothing about a value that is held.
         Some(held) if held.version == version => None,
-        // The held write is dated too far ahead and may never take effect, so it proves nothing.
-        Some(held) if held.withheld == Some(Withheld::Ahead) => None,
         // Nothing newer is forgotten. So if the value was replaced, it loses to the held write.
         _ if version >= ledger.forgotten => None,
         _ => ledger.judge(key, keys.env().short(write.writer), version, is_ahead),

@@ -18,12 +18,13 @@ const RANKS: &str = "
     Equal       Peer    *           None            *              *        true      Unopposed
     Less|Equal  File    Sound       Ahead           *              *        *         Unopposed
     Less|Equal  File    Sound       None|Displaced  true           *        *         Unopposed
+    Less|Equal  File    Sound       Dead            true           *        *         Unopposed
     Less        File    Sound       None|Displaced  false          *        *         Loses
     Equal       File    Sound       None|Displaced  false          *        false     Loses
     Equal       File    Sound       None|Displaced  false          *        true      Unopposed
-    Less        File    Sound       Dead            *              *        *         Loses
-    Equal       File    Sound       Dead            *              *        false     Loses
-    Equal       File    Sound       Dead            *              *        true      Unopposed
+    Less        File    Sound       Dead            false          *        *         Loses
+    Equal       File    Sound       Dead            false          *        false     Loses
+    Equal       File    Sound       Dead            false          *        true      Unopposed
     Less        File    Ahead|Dead  *               *              *        *         Loses
     Equal       File    Ahead|Dead  None|Displaced  *              *        *         Unopposed
     Equal       File    Ahead       Ahead           *              *        *         Loses
