@@ -38,6 +38,9 @@ pub(crate) struct SharedKey<'a> {
     /// Set if readers see no value, although the host still gossips and stores it. The next write
     /// of the key ends that.
     pub(crate) is_hidden: bool,
+    /// Set if this process has made the write. The writer's id does not tell, because an earlier
+    /// process may have had the same id.
+    pub(crate) is_written_here: bool,
     /// The position of the key's latest record in the journal, the log behind the change feed.
     pub(crate) changed_at: u64,
     pub(crate) tie: Option<&'a TieCache>,
@@ -62,6 +65,7 @@ impl<'a> SharedKey<'a> {
             withheld: None,
             is_early: false,
             is_hidden: false,
+            is_written_here: false,
             changed_at: 0,
             tie: None,
         }

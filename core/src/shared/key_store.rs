@@ -30,6 +30,9 @@ const EARLY: u8 = 4;
 /// The bit of the marks for a hidden value.
 const HIDDEN: u8 = 8;
 
+/// The bit of the marks for [`SharedKey::is_written_here`].
+const WRITTEN_HERE: u8 = 16;
+
 /// The shared keys, sorted by short id. A clone is cheap, and later changes do not affect it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyStore {
@@ -172,6 +175,7 @@ fn decode(record: &[u8]) -> SharedKey<'_> {
         withheld: WITHHELD[usize::from(marks % EARLY)],
         is_early: marks & EARLY != 0,
         is_hidden: marks & HIDDEN != 0,
+        is_written_here: marks & WRITTEN_HERE != 0,
         changed_at: u64::from_le_bytes(changed_at),
         ..SharedKey::new(key, &rest[..u32::from_le_bytes([a, b, c, d]) as usize])
     }
@@ -180,7 +184,10 @@ fn decode(record: &[u8]) -> SharedKey<'_> {
 fn marks(key: &SharedKey<'_>) -> [u8; MARKS_LEN] {
     let index = key.withheld.map_or(0, |reason| reason as u8 + 1);
     let mut marks = [0; MARKS_LEN];
-    marks[0] = index + EARLY * u8::from(key.is_early) + HIDDEN * u8::from(key.is_hidden);
+    marks[0] = index
+        + EARLY * u8::from(key.is_early)
+        + HIDDEN * u8::from(key.is_hidden)
+        + WRITTEN_HERE * u8::from(key.is_written_here);
     marks[1..].copy_from_slice(&key.changed_at.to_le_bytes());
     marks
 }

@@ -5,8 +5,11 @@
 //! span of its own. This process knows all its own writes, so one span covers many of them. A
 //! version is a timestamp. The clock is *steady* while it neither goes back nor exceeds a `JUMP`.
 
+use alloc::collections::VecDeque;
+
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
+use crate::shared::spans::MAX_SPANS;
 use crate::shared::view::SharedRef;
 use crate::wire::ledger::Span;
 use crate::wire::shared::{HASH_BITS, SharedValue};
@@ -28,10 +31,10 @@ pub(crate) struct OwnId<'a> {
 }
 
 /// The shared writes that this process has made under its current id.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct OwnSpan {
-    /// The lowest and highest version among these writes and the spans that this process has made.
-    pub(super) versions: Option<(u64, u64)>,
+    /// The last [`MAX_SPANS`] spans that this process has made before [`Ledger::own`].
+    earlier: VecDeque<Span>,
     /// The clock has run steadily from the first of these versions to the second. The process
     /// knows all its writes in between, and no further one will be there.
     steady: (u64, u64),
@@ -48,21 +51,24 @@ impl OwnSpan {
             self.steady.1 = now;
         } else {
             self.steady = (now, now);
-            self.note_write(writer, now);
         }
     }
 
-    /// Records the version of a shared write of this process.
-    pub(super) fn note_write(&mut self, writer: ShortId, version: u64) {
-        self.follow_rename(writer);
-        let (lowest, highest) = self.versions.unwrap_or((version, version));
-        self.versions = Some((lowest.min(version), highest.max(version)));
-    }
-
-    fn follow_rename(&mut self, writer: ShortId) {
+    /// Starts anew if this process now writes under another id.
+    pub(super) fn follow_rename(&mut self, writer: ShortId) {
         if self.writer != writer {
             *self = OwnSpan { writer, ..OwnSpan::default() };
         }
+    }
+
+    /// Whether this process has made the span `from..=to`, which a peer has for its id. The peer
+    /// may have joined several spans, and may not know how far the last of them has grown.
+    pub(super) fn has_made(&self, ledger: &Ledger, (from, to): (u64, u64)) -> bool {
+        let made = self.earlier.iter().chain(&ledger.own);
+        let made = made.filter(|span| span.writer == self.writer);
+        let has_start = made.clone().any(|span| span.from == from);
+        let has_end = made.clone().any(|span| (span.from..=span.to).contains(&to));
+        has_start && has_end
     }
 
     /// Prepares for a write that is about to be stored.
@@ -113,6 +119,10 @@ impl OwnSpan {
             held => {
                 if let Some(earlier) = held.replace(Span { key: 0, writer, from, to }) {
                     ledger.add(earlier);
+                    if self.earlier.len() == MAX_SPANS {
+                        self.earlier.pop_front();
+                    }
+                    self.earlier.push_back(earlier);
                 }
             }
         }

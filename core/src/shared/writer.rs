@@ -92,6 +92,7 @@ impl Writes {
         match shown {
             _ if map.too_far_ahead(unsaved.version).is_some() => shown,
             Some(held) if held.withheld == Some(Withheld::Ahead) => Some(unsaved),
+            Some(held) if map.too_far_ahead(held.version).is_some() => Some(unsaved),
             Some(held) if held.version >= unsaved.version => shown,
             _ => Some(unsaved),
         }
@@ -237,7 +238,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             return self.write(floor, draft);
         }
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
-        let new = SharedKey::new(key, &bytes);
+        let new = SharedKey { is_written_here: true, ..SharedKey::new(key, &bytes) };
         if let Err(error) = self.keys.check_room(shown.as_ref(), &new, &written) {
             return match self.keys.free_expired(0) {
                 true => self.write(floor, draft),
@@ -251,7 +252,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             let needs_time = value.is_some() && end_ms > 0 || storage != Storage::None;
             self.keys.index.losses.untimed.add(needs_time);
         }
-        self.count_write(version, end_ms);
+        self.keys.index.own_span.follow_rename(self.keys.own.short);
+        self.count_write(end_ms);
         self.writes.last = Some((short, version));
         self.sink.on_write(key.len() + bytes.len());
         self.sink.on_shared_write(self.keys.read(), short, &new);
@@ -280,11 +282,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         (version <= end && map.too_far_ahead(end).is_none()).then_some(end)
     }
 
-    fn count_write(&mut self, version: u64, end_ms: u64) {
-        // The ledger concerns only keys without a TTL.
-        if end_ms == 0 {
-            self.keys.index.own_span.note_write(self.keys.own.short, version);
-        }
+    fn count_write(&mut self, end_ms: u64) {
         self.keys.index.counts.writes += 1;
         let until_ms = if end_ms == 0 { u64::MAX } else { end_ms };
         while self.writes.lasting.pop_if(|(_, earlier)| *earlier <= until_ms).is_some() {}
@@ -294,34 +292,37 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     /// Makes a write of this host visible, now that it is stored.
     pub(crate) fn on_saved(&mut self, new: &SharedKey<'_>) {
         let is_last = |last: &Vec<u8>| SharedKey::new(new.key, last).version == new.version;
-        if self.writes.unsaved.get(new.key).is_some_and(is_last) {
+        let is_written_here = self.writes.unsaved.get(new.key).is_some_and(is_last);
+        if is_written_here {
             self.writes.unsaved.remove(new.key);
         }
         let short = shared_short_id(self.keys.env().cluster, new.key);
-        incoming::admit(&mut self.keys, short, new, None);
+        incoming::admit(&mut self.keys, short, &SharedKey { is_written_here, ..*new }, None);
         self.sink.on_shared_change(self.keys.own.short, short, new.version);
     }
 
     /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
     pub(super) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
-        let (lowest, highest) = self.keys.index.own_span.versions.unwrap_or_default();
         let Some(copy) = self.keys.get(key) else { return };
         let Some(write) = copy.write() else { return };
         if copy.gossiped_version() != version || !write.is_permanent() {
             return;
         }
         let writer = self.keys.env().short(write.writer);
-        // The peer's proof is a span of this writer's versions. If that reaches beyond the writes
-        // of this process, it comes from an earlier process, and the clock was set back. The value
-        // is then not dead, so it is written again, above that span.
-        let is_own = write.writer == self.keys.own.id && (lowest..=highest).contains(&version);
-        if is_own && (span.0 < lowest || highest < span.1) {
-            let (name, value) = (copy.key.to_vec(), write.value.map(<[u8]>::to_vec));
+        // A span of a writer proves only the end of values that its process has written. If an
+        // earlier process with this id has made it, a clock was wrong. A value of this process is
+        // then not dead, so it is written again, above that span.
+        let is_own = copy.is_written_here && write.writer == self.keys.own.id;
+        let is_span_of_writer = span != (version, version);
+        if is_own
+            && is_span_of_writer
+            && !self.keys.index.own_span.has_made(self.keys.read().view.ledger(), span)
+        {
+            let name = copy.key.to_vec();
+            let value = write.value.map(<[u8]>::to_vec);
             let now = self.keys.read().now();
             let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
             if self.write(span.1, draft).is_ok() {
-                // Restore the bounds, because the new version lies in the earlier process's time.
-                self.keys.index.own_span.versions = Some((lowest, highest));
                 return;
             }
         }

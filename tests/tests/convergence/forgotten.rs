@@ -5,9 +5,10 @@ mod random;
 
 use std::time::Duration;
 
+use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Host, Mode, Rounds, persist};
-use plasmid_tests::kit::{A, B, Link, host_with};
+use plasmid_core::{Config, Host, Mode, Rounds};
+use plasmid_tests::kit::{self, A, B, Link, host_with};
 use plasmid_tests::seeds::first_seed;
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
@@ -142,6 +143,60 @@ fn a_successor_with_an_earlier_clock_loses_no_write_that_a_relay_has_set_aside()
     assert_eq!(set_aside(&relay), ["flag"]);
     rounds(&mut writer, &mut relay, 4);
     assert!(has(&writer, "flag") && has(&relay, "flag"));
+}
+
+#[test]
+fn a_successor_loses_no_write_when_its_clock_jumps_across_the_span_of_its_id() {
+    let hour = |hours: u64| Duration::from_secs(1_766_000_000 + 3600 * hours);
+    let [mut member, mut earlier] = ["member", "writer"].map(|id| host_with(id, config()));
+    member.tick(hour(6));
+    for time in [hour(3), hour(3) + Duration::from_secs(60), hour(3) + Duration::from_secs(120)] {
+        earlier.tick(time);
+        overflow(&mut earlier);
+    }
+    rounds(&mut earlier, &mut member, 2);
+    overflow(&mut member);
+
+    let mut writer = kit::start("writer", kit::process(hour(6).as_secs(), 2), config());
+    for (time, key) in [(hour(0), "a"), (hour(3) + Duration::from_secs(30), "b"), (hour(6), "c")] {
+        writer.tick(time);
+        set(&mut writer, key);
+    }
+    rounds(&mut writer, &mut member, 4);
+    assert!(has(&writer, "b") && has(&member, "b"));
+}
+
+#[test]
+fn a_value_that_was_set_aside_years_ahead_hides_no_later_write() {
+    let now = Duration::from_secs(1_766_000_000);
+    let later = now + Duration::from_secs(3 * 365 * 86_400);
+    for is_own_write in [true, false] {
+        let recovery = Recovery::new(b"durable", kit::process(1, 1), config(), Durability::Full);
+        let mut durable = recovery.and_then(Recovery::finish).expect("a valid id");
+        let [mut deleter, mut peer] = ["deleter", "peer"].map(|id| host_with(id, config()));
+        durable.tick(later);
+        deleter.tick(later);
+        set(&mut durable, "flag");
+        save(&mut durable);
+        rounds(&mut deleter, &mut durable, 1);
+        delete(&mut deleter, "flag");
+        (0..3).for_each(|_| overflow(&mut deleter));
+        rounds(&mut durable, &mut deleter, 3);
+        assert_eq!(set_aside(&durable), ["flag"]);
+
+        durable.tick(now);
+        peer.tick(now);
+        set(if is_own_write { &mut durable } else { &mut peer }, "flag");
+        save(&mut durable);
+        rounds(&mut peer, &mut durable, 3);
+        assert!(has(&durable, "flag") && has(&peer, "flag"));
+    }
+}
+
+fn save(host: &mut Host) {
+    while let Some(unsaved) = persist::unsaved(host) {
+        persist::saved(host, unsaved);
+    }
 }
 
 #[test]
