@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plasmid_core::{Update, View};
+use plasmid_core::{Update, View, persist};
 
 use crate::world::{Call, Checker, Event, Source, World};
 
@@ -19,6 +19,8 @@ pub struct NewestWins {
     stored: BTreeMap<usize, BTreeMap<Vec<u8>, u64>>,
     /// The version of the value that the current call deletes.
     deleted: Option<u64>,
+    /// Whether the current call deletes a value that is set aside. It then returns no version.
+    is_set_aside: bool,
 }
 
 #[derive(Debug)]
@@ -40,7 +42,16 @@ impl Write {
 impl Checker for NewestWins {
     fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
         match event {
-            Event::Calling(Call::DeleteShared(key)) => self.deleted = version(&world.view(at), key),
+            Event::Calling(Call::DeleteShared(key)) => {
+                let view = world.view(at);
+                self.deleted = version(&view, key);
+                self.is_set_aside = view.set_aside_writes().any(|write| write.key == &key[..]);
+            }
+            Event::Called(Call::DeleteShared(key), &Ok(0)) if self.is_set_aside => {
+                let written = world.machines[at].host.read(persist::last_shared_write);
+                let (_, version) = written.expect("the delete is a write");
+                self.record(at, key, Write { version, value: None, expires: false });
+            }
             Event::Called(Call::DeleteShared(key), &Ok(version)) => {
                 assert_eq!(world.view(at).get_shared(key), None, "a delete has no effect");
                 if version > 0 {
