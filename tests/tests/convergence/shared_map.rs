@@ -9,10 +9,15 @@ use plasmid_tests::kit::{self, process, pull};
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, number, run_all};
 use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
-use plasmid_tests::world::{Schedule, Spec, Step, Storage, World, pick, random_config, steps};
+use plasmid_tests::world::{
+    Call, Schedule, Spec, Step, Storage, World, pick, random_config, steps,
+};
 
 const START_MS: u64 = 1_766_000_000_000;
 const HOUR_MS: i64 = 3_600_000;
+
+/// The number of deletes that a host remembers.
+const REMEMBERED: usize = 8;
 
 const STEPS: &[(u32, Step)] = &[
     (6, steps::set_shared),
@@ -29,6 +34,8 @@ const STEPS: &[(u32, Step)] = &[
     (1, steps::isolate),
     (1, restart),
     (1, jump_clock),
+    (1, write_at_once),
+    (1, forget_a_delete),
 ];
 
 #[test]
@@ -62,7 +69,7 @@ fn random_world(seed: u64) -> World {
     let storage = pick(rng, &[Storage::Memory, Storage::Memory, Storage::Durable]);
     for n in 0..rng.u8(2..5) {
         // With the defaults, these runs would never forget a delete or produce equal versions.
-        let mut config = Config { remembered: 8, hash_bits: 3, ..random_config(rng) };
+        let mut config = Config { remembered: REMEMBERED, hash_bits: 3, ..random_config(rng) };
         config.limits.change_records = 8;
         let skew = rng.i64(-6 * HOUR_MS..6 * HOUR_MS);
         let clock_skew_ms = pick(rng, &[None, Some(skew), Some(0), Some(0), Some(0)]);
@@ -95,6 +102,28 @@ fn jump_clock(world: &mut World, at: usize) {
         let hours = pick(&mut world.rng, &[0, 1, -1, 3 * 365 * 24]);
         world.machines[at].spec.clock_skew_ms = Some(hours * HOUR_MS);
         world.tick(at);
+    }
+}
+
+/// All hosts write one key in the same millisecond, so that their versions can be equal.
+fn write_at_once(world: &mut World, _: usize) {
+    world.advance(1);
+    for at in world.all() {
+        world.call(at, Call::SetShared(b"tied".into(), vec![at as u8], None));
+    }
+}
+
+/// A peer writes, deletes and forgets a key before it hears of an older value at this host. No
+/// ledger covers a value that the peer has never seen, so that value can win.
+fn forget_a_delete(world: &mut World, at: usize) {
+    let peer = world.random_peer(at);
+    let key = |number: usize| format!("forgotten{number}").into_bytes();
+    world.advance(1);
+    world.call(at, Call::SetShared(key(0), b"older".into(), None));
+    for number in 0..=REMEMBERED {
+        world.advance(1);
+        world.call(peer, Call::SetShared(key(number), b"newer".into(), None));
+        world.call(peer, Call::DeleteShared(key(number)));
     }
 }
 
