@@ -320,7 +320,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         {
             let name = copy.key.to_vec();
             let value = write.value.map(<[u8]>::to_vec);
-            let now = self.keys.read().now();
+            // Without the present time, the value still loses to the writes after that span.
+            let now = Duration::ZERO;
             let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
             if self.write(span.1, draft).is_ok() {
                 return;

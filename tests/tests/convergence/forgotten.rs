@@ -418,6 +418,26 @@ fn a_successor_whose_clock_is_set_back_loses_no_write() {
 }
 
 #[test]
+fn a_value_that_a_successor_writes_again_still_loses_to_a_later_write() {
+    let time = Time::new();
+    let (mut member, mut first) = (time.start("member"), time.start("worker"));
+    overflow(&mut first);
+    time.pass(60_000);
+    overflow(&mut first);
+    rounds(&mut first, &mut member, 2);
+    let mut second = time.start_with("worker", config(), 30_000);
+    set(&mut second, "flag");
+    time.pass(10_000);
+    let mut other = time.start("other");
+    other.set_shared(b"flag", b"later", None).expect("a small value");
+    time.pass(60_000);
+    rounds(&mut second, &mut member, 3);
+    assert!(has(&member, "flag"));
+    rounds(&mut other, &mut member, 2);
+    assert_eq!(member.view().get_shared(b"flag"), Some(&b"later"[..]));
+}
+
+#[test]
 fn the_keys_that_damage_has_cost_are_not_taken_for_deleted() {
     let time = Time::new();
     let (mut member, mut peer) = (time.start("member"), time.start("peer"));

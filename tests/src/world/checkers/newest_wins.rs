@@ -9,6 +9,9 @@ use crate::world::{Call, Checker, Event, Source, World};
 /// Hosts refuse writes that are further ahead of their clock than this.
 const YEAR_MS: u64 = 365 * 24 * 3_600_000;
 
+/// A value that is written again gets a time at most this long after the span that has covered it.
+const REWRITE_MS: u64 = 10;
+
 /// Checks that a write of a shared key is visible at once and survives in its writer's file, and
 /// that every host ends up with the newest write. An older write may win only if the hosts may
 /// have forgotten a newer one.
@@ -17,6 +20,12 @@ pub struct NewestWins {
     writes: BTreeMap<Vec<u8>, Vec<Write>>,
     /// The versions of the values without a TTL that each host has written to its file, by key.
     stored: BTreeMap<usize, BTreeMap<Vec<u8>, u64>>,
+    /// The highest version that each machine has written, and that its earlier processes have.
+    highest: BTreeMap<usize, u64>,
+    highest_before_start: BTreeMap<usize, u64>,
+    /// The values that a process has written below the highest version of an earlier one, each with
+    /// that version. The process writes such a value again if peers take it for a deleted one.
+    backdated: BTreeMap<(Vec<u8>, Vec<u8>), u64>,
     /// The version of the value that the current call deletes.
     deleted: Option<u64>,
     /// Whether the current call deletes a value that is set aside. It then returns no version.
@@ -41,6 +50,9 @@ impl Write {
 
 impl Checker for NewestWins {
     fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
+        if let Event::Started(..) = event {
+            self.highest_before_start.insert(at, self.highest.get(&at).copied().unwrap_or(0));
+        }
         match event {
             Event::Calling(Call::DeleteShared(key)) => {
                 let view = world.view(at);
@@ -111,7 +123,24 @@ impl NewestWins {
         } else {
             stored.insert(key.to_vec(), write.version);
         }
+        let highest = self.highest.entry(at).or_default();
+        *highest = write.version.max(*highest);
+        if let Some(&before) = self.highest_before_start.get(&at)
+            && let Some(value) = &write.value
+            && !write.expires
+            && write.version <= before
+        {
+            self.backdated.insert((key.to_vec(), value.clone()), before);
+        }
         self.writes.entry(key.to_vec()).or_default().push(write);
+    }
+
+    /// Whether a restarted process may have written a value again, right after the writes of its
+    /// earlier processes.
+    fn is_written_again(&self, entry: &Update<'_>) -> bool {
+        let value = entry.value.unwrap_or_default();
+        let before = self.backdated.get(&(entry.key.to_vec(), value.to_vec()));
+        before.is_some_and(|before| entry.version >> 18 <= (before >> 18) + REWRITE_MS)
     }
 
     /// Whether a write of the key is so far in the future that hosts may have refused it. Its
@@ -131,7 +160,9 @@ impl NewestWins {
             let matches = |write: &&Write| {
                 entry.map_or(write.is_temporary(), |entry| entry.value == write.value.as_deref())
             };
-            if !newest.iter().any(matches) {
+            if entry.is_some_and(|it| Some(it.version) > max && self.is_written_again(it)) {
+                world.count("values written again");
+            } else if !newest.iter().any(matches) {
                 let version = entry.map_or(0, |entry| entry.version);
                 let mut newer = self.writes[key].iter().filter(|write| write.version > version);
                 let is_excused = newer.any(|write| self.may_be_forgotten(world, key, write));
