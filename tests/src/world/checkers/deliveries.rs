@@ -20,7 +20,7 @@ const IN_FLIGHT_MS: u64 = 4_000;
 ///   needs a trace: a running process has had the message, or the reader has seen its sender,
 ///   which has not left.
 /// * A process downloads at most 4 KiB of the messages of a sender that had spread before its
-///   start.
+///   start, unless they come from a sender that is leaving.
 /// * A cluster that has been idle for a minute holds no messages.
 #[derive(Default)]
 pub struct Deliveries {
@@ -275,13 +275,15 @@ impl Deliveries {
         if self.asking.take() != Some(self.running[to]) {
             return;
         }
-        // A sender that has no acknowledgement needs the new process as a carrier.
+        // A sender needs the new process as a carrier if it has no acknowledgement. So does one that
+        // has left, because the peers that have acknowledged may have left too.
         let is_unacked = |post: &Post| {
             let mut others =
                 world.all().filter(|it| it != to).map(|it| &world.machines[it].spec.id);
             world.machines[*from].host.read(|host| {
                 self.process(*from).ids.contains(&post.sender)
-                    && others.all(|id| host.acked_version(id) < Some(post.position.1))
+                    && (self.process(*from).has_left
+                        || others.all(|id| host.acked_version(id) < Some(post.position.1)))
             })
         };
         let Process { backlog, started_ms, .. } = *self.process(*to);
