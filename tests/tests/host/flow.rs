@@ -130,7 +130,12 @@ fn a_host_that_has_had_the_whole_rate_soon_shares_it() {
     all.members.iter_mut().for_each(|member| member.desire(0.1));
     all.members[0].desire(200.0);
     observe(&mut all);
-    assert!(all.members[0].advised_rate() > 25.0, "{}", all.members[0].advised_rate());
+    // The rate rises and falls all the time, so a single sample says little.
+    let samples = Vec::from_iter((0..120).map(|_| {
+        all.run_second();
+        all.members[0].advised_rate()
+    }));
+    assert!(mean(&samples) > 25.0, "{samples:?}");
     all.members.iter_mut().for_each(|member| member.desire(200.0));
     (0..20).for_each(|_| all.run_second());
     let rates = Vec::from_iter(all.members.iter().map(|member| member.advised_rate()));
