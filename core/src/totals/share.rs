@@ -100,6 +100,11 @@ impl Writer {
 }
 
 impl Share {
+    /// A number that tells the process of this share from others.
+    pub(super) const fn process(&self) -> u64 {
+        self.turn % (1 << TAG_BITS)
+    }
+
     /// Returns `None` after an overflow.
     pub(super) fn plus(self, amount: i64) -> Option<Share> {
         let own = self.own.plus(Adds { count: 1, amount })?;

@@ -21,6 +21,7 @@ use crate::totals::pack_writer::{Draft, PackWriter, max_pack_len};
 use crate::totals::packs::{KeyedPack, PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, GRACE_MS, Name, Record, RecordId};
 use crate::totals::records::Records;
+use crate::totals::share::Share;
 use crate::totals::text::{self, SUFFIX_LEN};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 
@@ -82,7 +83,8 @@ impl Store {
     ///
     /// This module lets each pack expire with its last record, and drops a record only if another
     /// pack has it. A write with any other expiry time is foreign: it comes from a program, so no
-    /// other pack will bring the dropped records.
+    /// other pack will bring the dropped records. The same can be true of a process that reuses the
+    /// keys of its predecessor, because it may not have seen them.
     ///
     /// All hosts restore the pack under the same key. So only one pack results, and it replaces the
     /// foreign write on disk too.
@@ -95,16 +97,19 @@ impl Store {
     ) -> Result<(), Error> {
         let Some((prefix, number)) = text::split_key(key) else { return Ok(()) };
         let pack = self.packs.peek(prefix, number);
-        let verdict = judge(data, key, pack);
+        let dropped = self.unpacked(left_out);
+        let now_ms = data.state.shared().now_ms();
+        let is_takeover =
+            pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &dropped, now_ms));
+        let verdict = judge(data, key, pack, is_takeover);
         if verdict == Verdict::Safe {
             return Ok(());
         }
         // Include the other records that are in no pack: `left_out` may have been merged into them.
         let mut records = self.index.records.orphans();
         records.retain(|it| it.whole.starts_with(prefix));
-        records.extend(self.unpacked(left_out));
+        records.extend(dropped);
         if verdict == Verdict::Expired {
-            let now_ms = data.state.shared().now_ms();
             records.retain(|it| now_ms < it.fact.expiry_ms());
         }
         if records.is_empty() && verdict != Verdict::EndsEarly {
@@ -265,7 +270,7 @@ enum Verdict {
 
 /// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
 /// it has any.
-fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
+fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Verdict {
     let Some(held) = data.state.shared_map.writes.newest(data.state.view.shared(), key) else {
         return Verdict::Safe;
     };
@@ -283,13 +288,24 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
         return Verdict::Safe;
     }
     let usual_ms = pack.map_or(0, |it| it.last_expiry_ms).clamp(1, MAX_VERSION);
-    if write.end_ms == usual_ms {
+    if write.end_ms == usual_ms && !is_takeover {
         Verdict::Safe
     } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
         Verdict::EndsEarly
     } else {
         Verdict::Foreign
     }
+}
+
+/// Whether a pack has only the shares of one process, and has `dropped` live records of another.
+fn is_takeover(pack: &Pack, records: &Records, dropped: &[Arc<Record>], now_ms: u64) -> bool {
+    let process_of = |record: &Record| record.share().map(Share::process);
+    let Some(process) = pack.needed(records).next().and_then(|first| process_of(&first)) else {
+        return false;
+    };
+    let mut live = dropped.iter().filter(|it| now_ms + GRACE_MS < it.fact.expiry_ms());
+    live.any(|it| process_of(it) != Some(process))
+        && pack.needed(records).all(|it| process_of(&it) == Some(process))
 }
 
 /// Whether a rewrite would drop enough records to be worth sending the rest to all hosts again.

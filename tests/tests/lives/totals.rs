@@ -319,3 +319,22 @@ fn deletes_of_packs_do_not_postpone_a_repair() {
     }
     assert_eq!(world.view(0).shared_len(), 1);
 }
+
+#[test]
+fn a_share_survives_a_successor_that_overwrites_its_pack_unseen() {
+    let world = &mut cluster(Totals::default(), 3, |spec| {
+        spec.storage = if spec.id == b"b" { Storage::Durable } else { Storage::Memory };
+    });
+    for peer in [1, 2] {
+        lives::wipe(world, 0);
+        lives::meet(world, 0, peer);
+        world.advance(10);
+        add_to(world, 0, "alice", DAY);
+        lives::meet(world, 0, peer);
+    }
+    lives::meet(world, 0, 1);
+    steps::close(world, 1);
+    world.tick(1);
+    lives::settle(world, 0);
+    assert_eq!(world.machines[2].host.read(total_and_shares).0, Ok(0b101));
+}
