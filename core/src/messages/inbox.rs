@@ -4,7 +4,7 @@
 //! A log brings its entries in order, and the host remembers the last sequence number of each
 //! sending process. So a number that is not above that is a repeat, and a skipped one is a gap.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -49,6 +49,8 @@ pub(super) struct Inbox {
     /// This host's uptime when a member last failed. Senders do not wait for a failed member, so
     /// that member can lack messages that a sender reports as delivered.
     failed_us: Option<u64>,
+    /// The members that were evicted without having left. They may have gone on sending.
+    evicted: BTreeSet<ShortId>,
 }
 
 impl Inbox {
@@ -191,6 +193,9 @@ impl Inbox {
         }
         if !may_be_long_gone {
             self.report(id);
+            if is_evicted(view, short) {
+                self.evicted.insert(short);
+            }
         } else if let Some(sender) = view.copies.message_sender(short) {
             let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
             let arrival = Arrival { now, clock, acquaintance_ms: 0 };
@@ -227,8 +232,13 @@ impl Inbox {
         })
     }
 
-    /// Remembers the last message of a map that is gone, for the peers that have missed it.
+    /// Remembers the last message of a map that is gone, for the peers that have missed it. If an
+    /// evicted member is back, readers get a gap for what it may have sent meanwhile.
     pub(super) fn on_removed(&mut self, view: &mut View, short: ShortId, id: &[u8]) {
+        let is_back = view.copies.at(short).is_some() && !is_evicted(view, short);
+        if is_back && self.evicted.remove(&short) {
+            self.report(id);
+        }
         let Some(sender) = view.copies.senders.others.get(&short).copied() else { return };
         Arc::make_mut(&mut view.copies.senders.others).remove(&short);
         let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
@@ -284,6 +294,7 @@ impl Inbox {
     pub(super) fn take_stale(&mut self, view: &mut View) -> Vec<ShortId> {
         let now_us = view.copies.senders.ticked.uptime_us;
         self.positions.prune(&view.copies.senders, now_us);
+        self.evicted.retain(|short| is_evicted(view, *short));
         let stale = self.recent.iter().filter(|(_, recent)| recent.until_us <= now_us);
         let stale = Vec::from_iter(stale.map(|(short, _)| *short));
         for short in &stale {
@@ -310,6 +321,10 @@ impl Inbox {
             view.copies.senders.own = Arc::make_mut(&mut view.copies.senders.others).remove(&short);
         }
     }
+}
+
+fn is_evicted(view: &View, short: ShortId) -> bool {
+    view.copies.at(short).is_some_and(|copy| copy.status == Status::Evicted)
 }
 
 fn remember(view: &mut View, gone: Gone) {

@@ -129,3 +129,13 @@ fn messages_make_room_for_keys() {
     world[2].set_shared(b"flag", &[0; 60_000], None).expect("messages give way");
     lives::settle(world, 0);
 }
+
+#[test]
+fn a_loss_after_an_eviction_is_another_gap() {
+    let world = &mut pair();
+    world.call(1, Call::Evict(b"a".into()));
+    messages::read_all(world, 1);
+    messages::broadcast(world, 0);
+    lives::wipe(world, 0);
+    lives::settle(world, 0);
+}
