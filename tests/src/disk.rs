@@ -117,6 +117,13 @@ impl SimDisk {
         self.lock().lineage += 1;
     }
 
+    /// Returns an empty disk that replaces this one. Its file starts another lineage.
+    pub fn replacement(&self) -> SimDisk {
+        let disk = SimDisk::default();
+        disk.lock().lineage = self.lock().lineage + 1;
+        disk
+    }
+
     /// Like [`put`](SimDisk::put), but leaves no trace, like the rollback of a whole volume.
     pub fn roll_back(&self, contents: Vec<u8>) {
         self.lock().restart(Some(Contents::durable(contents)));

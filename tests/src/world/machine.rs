@@ -139,7 +139,8 @@ impl World {
         let Machine { spec, host, disk, snapshot, .. } = &mut self.machines[at];
         disk.kill();
         if source == Source::Empty {
-            (*disk, *snapshot) = (SimDisk::default(), None);
+            *disk = disk.replacement();
+            *snapshot = None;
         }
         if let Some(step) = spec.generation_step {
             spec.generation = spec.generation.max(host.read(Host::generation)) + step;
