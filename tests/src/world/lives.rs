@@ -113,12 +113,8 @@ pub fn settle(world: &mut World, _: usize) {
     if world.machines[0].spec.gossiper_budget.is_some() {
         gossipers::converge(world);
     }
-    // The upkeep of totals waits for up to 26 seconds before it repairs anything.
     if has_totals {
-        for _ in 0..10 {
-            world.all_rounds(BUDGET);
-            world.advance(4_000);
-        }
+        finish_upkeep(world);
     }
     for pass in 1.. {
         world.all().for_each(|at| detect_failures(world, at));
@@ -132,6 +128,24 @@ pub fn settle(world: &mut World, _: usize) {
     }
     world.all().for_each(|at| messages::read_all(world, at));
     world.all().for_each(|at| world.report(at, Event::Settled));
+}
+
+/// Runs rounds until the upkeep of totals has nothing more to repair. A host waits for up to 26
+/// seconds with that, and the repair of another host makes it wait again.
+fn finish_upkeep(world: &mut World) {
+    let count = |world: &World| -> u64 {
+        world.machines.iter().map(|it| it.host.read(|host| host.shared_change_count())).sum()
+    };
+    let mut quiet_steps = 0;
+    for step in 0..10 * world.machines.len() {
+        let before = count(world);
+        world.all_rounds(BUDGET);
+        world.advance(4_000);
+        quiet_steps = if count(world) == before { quiet_steps + 1 } else { 0 };
+        if step >= 9 && quiet_steps >= 7 {
+            return;
+        }
+    }
 }
 
 /// Acts as a perfect failure detector, which also evicts the ids that no process has.

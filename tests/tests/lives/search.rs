@@ -29,10 +29,18 @@ const NETWORK: Steps = &[
     (1, steps::compact),
 ];
 
-/// At most ten seconds pass in a whole run.
+/// At most ten seconds pass in a whole run. Each host ticks about once a second or more, because it
+/// could otherwise not tell how old a message is.
 pub(super) const SHORT_FAULTS: Steps = &[(10, |world, at| {
     world.now_ms = (world.now_ms + world.rng.u64(..500)).min(START_MS + 10_000);
     world.tick(at);
+    for other in world.all() {
+        let skew_ms = world.machines[other].spec.clock_skew_ms.unwrap_or(0);
+        let ticked_ms = world.view(other).now().map_or(0, |now| now.as_millis() as u64);
+        if ticked_ms + 1_000 <= world.now_ms.saturating_add_signed(skew_ms) {
+            world.tick(other);
+        }
+    }
 })];
 
 /// Time passes, also beyond the lives of messages and totals.

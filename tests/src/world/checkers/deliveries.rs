@@ -15,7 +15,8 @@ const IN_FLIGHT_MS: u64 = 4_000;
 /// Checks these rules for the messages that come from the [steps](crate::world::messages):
 ///
 /// * A reader gets only messages for it, unchanged, at most once, and in their sender's order.
-/// * A reader gets no message from before its start, unless that was on its way to the process.
+/// * A reader gets no message from before its start, unless that was on its way to the process
+///   or to its predecessor.
 /// * Each loss is followed by a gap that names the sender or nobody, before its next message. That
 ///   needs a trace: a running process has had the message, or the reader has seen its sender,
 ///   which has not left.
@@ -37,6 +38,8 @@ pub struct Deliveries {
     spread: usize,
     /// The time at which each datagram was sent, and the process that has sent it.
     datagrams: BTreeMap<Vec<u8>, (u64, usize)>,
+    /// For each datagram that answers another, the process that has asked.
+    askers: BTreeMap<Vec<u8>, usize>,
     /// The process whose datagram the next one answers.
     asking: Option<usize>,
     /// The error of the clock of each machine.
@@ -55,6 +58,8 @@ struct Process {
     ticked_ms: u64,
     /// The highest version that it has had of each id and generation.
     seen: BTreeMap<(Vec<u8>, u64), u64>,
+    /// The messages that it has got in an answer to another process. They were on their way.
+    inherited: BTreeSet<usize>,
 }
 
 struct Post {
@@ -208,12 +213,17 @@ impl Deliveries {
             }
             Event::Sent(packet, _) => {
                 self.datagrams.insert(packet.bytes.clone(), (now_ms, number));
+                self.askers.extend(self.asking.map(|asker| (packet.bytes.clone(), asker)));
             }
             Event::Received(packet, .., result) => {
                 let (sent_ms, sender) = self.datagrams[&packet.bytes];
                 self.asking =
                     result.as_ref().is_ok_and(|it| it.message.is_some()).then_some(sender);
                 unseen_ms += now_ms - sent_ms;
+                if self.askers.get(&packet.bytes).is_some_and(|asker| *asker != number) {
+                    let is_in = |at: &usize| has_any(&packet.bytes, &self.posts[*at..=*at]);
+                    process.inherited.extend((0..self.posts.len()).filter(is_in));
+                }
             }
             _ => {}
         }
@@ -263,7 +273,9 @@ impl Deliveries {
         assert!(ids.iter().any(|id| id == message.sender()), "a wrong sender: {message:?}");
         assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
         let started_ms = self.process(at).started_ms;
-        let is_old = reader.old.contains(&number) || post.is_before(started_ms, world);
+        let is_inherited = self.process(at).inherited.contains(&number);
+        let is_before_start = post.is_before(started_ms, world) && !is_inherited;
+        let is_old = reader.old.contains(&number) || is_before_start;
         assert!(!is_old, "{at} gets message {number} from before its reader");
         let lost = reader.owed.range(..number).find(has_same_sender);
         assert_eq!(lost, None, "{at} has lost a message without a gap");
@@ -275,8 +287,8 @@ impl Deliveries {
         if self.asking.take() != Some(self.running[to]) {
             return;
         }
-        // A sender needs the new process as a carrier if it has no acknowledgement. So does one that
-        // has left, because the peers that have acknowledged may have left too.
+        // A sender needs the new process as a carrier if it has no acknowledgement. So does one
+        // that has left, because the peers that have acknowledged may have left too.
         let is_unacked = |post: &Post| {
             let mut others =
                 world.all().filter(|it| it != to).map(|it| &world.machines[it].spec.id);

@@ -28,7 +28,7 @@ const BYTES_PER_MACHINE: usize = 300;
 /// * Settled hosts with the same time have the same total, with the same end. So each of them
 ///   counts every add that any running process has counted.
 /// * The keys of totals grow only with the numbers of totals and of machines. A process is a new
-///   machine unless it has a durable file.
+///   machine unless it has a durable file. It also starts new shares when its id or clock changes.
 /// * No key has a total that has ended a minute ago, by all clocks.
 #[derive(Default)]
 pub struct Totals {
@@ -37,8 +37,10 @@ pub struct Totals {
     totals: [Total; NAMES.len()],
     /// The time of the last tick of each process.
     clocks: BTreeMap<usize, u64>,
-    /// The restarts without a durable file.
+    /// The restarts without a durable file, the renames, and the jumps of clocks.
     new_machines: usize,
+    /// The error of the clock of each machine at its last tick.
+    skews: BTreeMap<usize, Option<i64>>,
     /// The latest time of any add, by the clock of its process.
     newest_ms: u64,
 }
@@ -55,6 +57,8 @@ struct Knowledge {
     /// The value and the end at the last read.
     value: Adds,
     end_ms: Option<u64>,
+    /// The latest time that its clock has shown.
+    latest_ms: u64,
     /// The adds that it has ever counted, and those that it knows to be cleared.
     counted: Adds,
     cleared: Adds,
@@ -88,7 +92,11 @@ impl Checker for Totals {
             }
             Event::Called(Call::Tick(now), _) => {
                 self.clocks.insert(at, now.as_millis() as u64);
+                let skew_ms = world.machines[at].spec.clock_skew_ms;
+                let has_jumped = self.skews.insert(at, skew_ms).is_some_and(|it| it != skew_ms);
+                self.new_machines += usize::from(has_jumped);
             }
+            Event::Called(Call::Rename(_), Ok(_)) => self.new_machines += 1,
             Event::Calling(Call::Add(..)) => {
                 self.newest_ms = self.newest_ms.max(self.clocks.get(&at).copied().unwrap_or(0));
             }
@@ -157,6 +165,7 @@ impl Total {
         let (value, end_ms) = moment.read(name);
         let before = self.processes.get(&at).copied().unwrap_or_default();
         let mut known = Knowledge { value, end_ms, counted: before.counted | value, ..before };
+        known.latest_ms = known.latest_ms.max(clock_ms);
         match event {
             Event::Called(Call::Add(to, amount, ttl), Ok(sum)) if *to == name => {
                 let expected_ms = before.end_ms.unwrap_or(clock_ms + ttl.as_millis() as u64);
@@ -176,8 +185,8 @@ impl Total {
             _ => {}
         }
         if !moment.has_right_clock() {
-            // The process can forget what has ended by its own clock. Its peers must not.
-            let ended = self.history.maybe_ended(clock_ms);
+            // The process can forget what has ever ended by its own clock. Its peers must not.
+            let ended = self.history.maybe_ended(known.latest_ms);
             known.counted &= !ended;
             known.cleared &= !ended;
             known.own &= !ended;

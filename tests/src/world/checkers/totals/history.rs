@@ -29,6 +29,9 @@ struct Add {
     amount: Adds,
     /// The time of the total's first add, and the number of clears before that.
     start_ms: u64,
+    /// The time from which every host counts the add. An add can join any total that its process
+    /// counts, so that is the latest of their starts, unless the add itself is earlier.
+    counted_from_ms: u64,
     earlier_clears: usize,
     end_ms: u64,
 }
@@ -40,7 +43,9 @@ impl History {
         let known = || self.adds.iter().filter(|add| add.amount & known != 0);
         let start_ms = known().map(|add| add.start_ms).fold(now_ms, u64::min);
         let earlier_clears = known().map(|add| add.earlier_clears).fold(clears, usize::min);
-        self.adds.push(Add { amount, start_ms, earlier_clears, end_ms });
+        let latest_ms = known().map(|add| add.counted_from_ms).max();
+        let counted_from_ms = latest_ms.map_or(now_ms, |latest_ms| latest_ms.min(now_ms));
+        self.adds.push(Add { amount, start_ms, counted_from_ms, earlier_clears, end_ms });
     }
 
     /// The number of clears before the first one with which a new total of a process would race.
@@ -72,7 +77,7 @@ impl History {
 
     /// The adds whose totals start after a time. Only a clock that was ahead can have begun them.
     pub(super) fn ahead_of(&self, now_ms: u64) -> Adds {
-        self.select(|add| now_ms < add.start_ms)
+        self.select(|add| now_ms < add.counted_from_ms)
     }
 
     /// The adds whose totals have started before a clear.
