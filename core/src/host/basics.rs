@@ -157,7 +157,8 @@ impl Host {
     }
 
     /// Whether this process should [`rename`](Host::rename) itself to resolve an id conflict. The
-    /// other process in the conflict gets `false`, and keeps the id.
+    /// other process in the conflict gets `false`, and keeps the id. If the two have started within
+    /// four milliseconds, both can get `true`.
     pub const fn should_rename(&self) -> bool {
         self.identity.should_rename()
     }

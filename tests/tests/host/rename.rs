@@ -104,8 +104,11 @@ fn twins(seed: u64) -> (World, usize) {
     world.now_ms = START;
     let clock_skew_ms = world.rng.bool().then_some(0);
     let budget = pick(&mut world.rng, &[MIN_BUDGET, 1400, 1 << 16]);
-    for id in ["x", "x", "a", "b", "c"] {
-        let generation = (START << 16) + world.rng.u64(..1 << 30);
+    // If the twins started within a few milliseconds, each would take itself for the second one.
+    let mut starts_ms = [0, 4_000, 8_000, 12_000, 16_000];
+    world.rng.shuffle(&mut starts_ms);
+    for (id, start_ms) in ["x", "x", "a", "b", "c"].into_iter().zip(starts_ms) {
+        let generation = ((START + start_ms) << 16) + world.rng.u64(..3_990 << 16);
         world.add(Spec { generation, clock_skew_ms, ..Spec::new(id, Config::default()) });
     }
     (world, budget)
