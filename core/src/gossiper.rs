@@ -6,36 +6,43 @@
 //! | [`route`] | at which address to call a member, and whether its link has room |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`calls`] | when to repeat a call |
-//! | [`congestion`] | how many datagrams an answer may have, and when it counts as lost |
-//! | [`lane`] | which shared keys to compare next, if two hosts differ in many |
+//! | [`congestion`] | when an answer counts as lost |
+//! | [`pulls`] | from which peer to fetch updates next |
+//! | [`catch_up`] | which channels are open, and which one sends next |
+//! | [`transfer`], [`session`] | what the rounds on one channel prove |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
-//! | [`audits`] | whether a member holds all that this host has |
+//! | [`confirmation`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
 //! | [`readiness`] | whether the host has the state of its cluster |
 //! | [`report`], [`problem`] | what to tell the program |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
 //! a round or a ping that is repeated until it is answered. A *pull* is a round with a peer that is
-//! known to have updates. A *ticket* is a number for the state of the host at one moment, which a
-//! member is asked to confirm. A *card* is the text in which a member publishes its address.
+//! known to have updates. It continues on a *channel*, a reliable stream, if it does not fit into
+//! datagrams. A *card* is the text in which a member publishes its address.
 //!
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
-pub(crate) mod audits;
 mod calls;
 pub(crate) mod card;
+mod catch_up;
 mod compose;
 pub(crate) mod config;
+pub(crate) mod confirmation;
 mod congestion;
-mod lane;
 mod members;
 mod outlet;
+mod pages;
 mod problem;
+mod pulls;
 mod pushes;
 mod readiness;
 pub(crate) mod report;
 mod route;
 mod seeds;
+mod session;
+mod steps;
+mod transfer;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -46,31 +53,32 @@ use fastrand::Rng;
 use crate::config::millis;
 use crate::data::Data;
 use crate::error::Error;
-use crate::gossiper::audits::{Audits, Confirmation};
-use crate::gossiper::calls::{Call, Callee, Calls, Purpose, Subject};
+use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
+use crate::gossiper::catch_up::{Answerer, CatchUp, Path};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
-use crate::gossiper::lane::Lane;
+use crate::gossiper::confirmation::{Confirmations, Next, farewell_ticket};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::problem::Problem;
+use crate::gossiper::pulls::{Running, Waiting};
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::readiness::Readiness;
 use crate::gossiper::report::{GossiperMember, Traffic};
 use crate::gossiper::seeds::Seeds;
+use crate::gossiper::session::Surroundings;
+use crate::gossiper::steps::stays;
+use crate::gossiper::transfer::{Goal, Outcome};
 use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::ignored::Reason;
-use crate::host::protocol::take_steps;
 use crate::host::steps::Answer;
-use crate::maps::copy::Replica;
-use crate::round::context::Context;
+use crate::round::packing::MAX_AMPLIFICATION;
 use crate::round::terms::Terms;
-use crate::shared::losses::FIRST_REAL_MS;
-use crate::wire::call::{CallSection, Segment, Stage};
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::part::Part;
-use crate::wire::short::{ShortId, keyed_hash, short_id};
+use crate::wire::packet::Packet;
+use crate::wire::short::{ShortId, short_id};
 
 /// The longest time between two ticks of the host.
 const TICK_MS: u64 = 1000;
@@ -86,9 +94,6 @@ const READY_TIMEOUTS: u64 = 6;
 
 /// The number of members that a host asks at a time to confirm that it has left.
 const FAREWELLS: usize = 3;
-
-/// Tickets with this bit ask a member to confirm the final state of a host that has left.
-const FAREWELL: u64 = 1 << 63;
 
 /// Finds the peers of a host, keeps it up to date, and notices which members have failed. The
 /// program only carries the datagrams. An address is any bytes that the program can send to.
@@ -125,25 +130,19 @@ pub struct Gossiper {
     members: Members,
     seeds: Seeds,
     calls: Calls,
-    audits: Audits,
+    catch_up: CatchUp,
+    pub(crate) confirmations: Confirmations,
     pushes: Pushes,
     outlet: Outlet,
     readiness: Readiness,
     traffic: Traffic,
-    /// The distance between differing shared keys that a [`Lane`] has last measured.
-    gap: u64,
+    waiting: Waiting,
     /// The program's time at the last call.
     wall_ms: Option<u64>,
     now: u64,
     /// The earliest time at which the gossiper has work to do.
     due: u64,
     next_round: u64,
-    /// The last ticket for which members were asked, and the time at which to ask again.
-    asking: (u64, u64),
-    /// The confirmation of a ticket that the last received datagram has completed, if any.
-    pub(crate) confirmation: Option<Confirmation>,
-    /// The ticket with which a member has last confirmed that this host has left or stopped.
-    farewell: Option<u64>,
     /// The time at which the gossiper has noticed that its host is closed.
     stopped_at: Option<u64>,
 }
@@ -180,18 +179,16 @@ impl Gossiper {
             members: Members::new(host, config.address, pace),
             seeds,
             calls: Calls::new(pace),
-            audits: Audits::default(),
+            catch_up: CatchUp::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
+            confirmations: Confirmations::default(),
             outlet: Outlet::new(pace),
             readiness: Readiness::new(pace),
             traffic: Traffic::default(),
-            gap: u64::MAX,
+            waiting: Waiting::default(),
             wall_ms: None,
             now: 0,
             due: 0,
             next_round: 0,
-            asking: (0, 0),
-            confirmation: None,
-            farewell: None,
             stopped_at: None,
         })
     }
@@ -227,21 +224,12 @@ impl Gossiper {
         now: Duration,
     ) -> Result<(), Error> {
         self.tick(host, now);
-        (self.due, self.confirmation) = (self.now, None);
+        self.due = self.now;
+        self.confirmations.take_latest();
         self.traffic.datagrams_in += 1;
         self.traffic.bytes_in += datagram.len() as u64;
-        let result = check_address(sender).and_then(|()| match Segment::read(datagram) {
-            None => self.on_message(host, datagram, sender),
-            Some(segment) => {
-                let whole =
-                    self.calls.on_segment(&segment, self.now, host.config().limits.message_bytes);
-                whole.map_or(Ok(()), |message| self.on_message(host, &message, sender))
-            }
-        });
-        result.inspect_err(|error| {
-            host.note_refused(error);
-            host.ignored.add(Reason::Invalid(*error));
-        })
+        let result = check_address(sender).and_then(|()| self.on_datagram(host, datagram, sender));
+        result.inspect_err(|error| note_refused(host, error))
     }
 
     /// Returns the next address and the datagram to send there. Call this until it returns `None`:
@@ -301,7 +289,7 @@ impl Gossiper {
         !stays(host)
             && (is_last && host.has_stopped || !self.pushes.has_news(&host.data))
             && self.outlet.wait_ms().is_none()
-            && (self.farewell == Some(farewell_ticket(host)) || is_last)
+            && (self.confirmations.has_farewell(host) || is_last)
     }
 
     /// Whether the gossiper of a closed host should go on, so that its members learn of that.
@@ -330,6 +318,7 @@ impl Gossiper {
         let is_known = |it| if it == own { self.is_ready() } else { has_ended(it) || has_all(it) };
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
         self.calls.is_searching()
+            || self.catch_up.pull_delays_ms(self.now).next().is_some()
             || !self.seeds.are_tried()
             || self.members.live_count() == 0 && !heard.all(is_known)
     }
@@ -337,13 +326,15 @@ impl Gossiper {
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
     /// the same ticket asks again only after a while.
     pub(crate) fn ask(&mut self, ticket: u64, count: usize, is_open: impl Fn(ShortId) -> bool) {
-        if ticket != self.asking.0 || self.now >= self.asking.1 {
-            self.asking = (ticket, self.now + self.pace.retry_ms());
-            for callee in self.members.pick(&mut self.rng, count, is_open) {
-                if let Some(member) = callee.member {
-                    self.audits.begin(member, ticket);
-                }
-                self.call(callee, Purpose::Audit);
+        if !self.confirmations.take_turn(ticket, self.pace.retry_ms(), self.now) {
+            return;
+        }
+        for callee in self.members.pick(&mut self.rng, count, is_open) {
+            if let Some(member) = callee.member
+                && !self.catch_up.is_confirming(member)
+            {
+                self.confirmations.begin(member, ticket);
+                self.call(callee, Purpose::Confirm);
             }
         }
     }
@@ -356,9 +347,12 @@ impl Gossiper {
         if before.is_none_or(|before| !(wall_ms..wall_ms.saturating_add(TICK_MS)).contains(&before))
         {
             self.wall_ms = Some(wall_ms);
-            let step = before
-                .map_or(0, |before| wall_ms.saturating_sub(before))
-                .min(self.pace.interval_ms.max(self.pace.timeout_ms / 10));
+            let passed_ms = before.map_or(0, |before| wall_ms.saturating_sub(before));
+            if passed_ms > self.pace.timeout_ms {
+                // The peers have given up their channels to this host.
+                self.catch_up.clear();
+            }
+            let step = passed_ms.min(self.pace.interval_ms.max(self.pace.timeout_ms / 10));
             self.now += step;
             self.outlet.on_time(step);
             host.tick(now);
@@ -370,111 +364,178 @@ impl Gossiper {
     }
 }
 
+/// A datagram with a message.
+struct Arrival<'a> {
+    message: Message<'a>,
+    source: &'a [u8],
+    len: usize,
+    /// The call of this host that the message answers.
+    call: Option<Call>,
+}
+
 // What arrives.
 impl Gossiper {
-    fn on_message(&mut self, host: &mut Host, bytes: &[u8], sender: &[u8]) -> Result<(), Error> {
+    fn on_datagram(&mut self, host: &mut Host, bytes: &[u8], source: &[u8]) -> Result<(), Error> {
         let mut terms = host.view().datagram_terms(self.pace.budget)?;
         let opened = terms.unpack(bytes)?;
-        let mut message = terms.decode(&opened)?;
-        let (peer, section) = (message.sender.short, Extensions::call(&message));
-        // A closed host would acknowledge updates that it cannot store. It only needs to learn
-        // which members are going too.
-        let is_going = matches!(section, Some(CallSection::Answer { lacks: None, .. }));
-        if host.has_stopped && !is_going && !card::tells_of_stop(&message) {
-            message.delta = None;
-            Extensions::remove_changes(&mut message);
-        }
-        let call = self.calls.on_answer(&message, bytes.len(), sender, self.now);
-        if let Some(call) = &call {
-            self.on_answer(host, call, peer);
-        } else {
-            // A call to a member has reached another host, or has come back to this one.
-            if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token, .. }) =
-                section
-                && let Some(called) = self.calls.called(token, self.now)
-            {
-                self.members.on_wrong_host(called, self.now);
-            }
-            self.fit_answer(host, &mut terms, &message, sender);
-        }
-
-        terms.part = Some(compose::own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
-        terms.stage = self.readiness.stage();
-        let refusals = host.view().shared.refusals().count;
-        let Ok(answer) = take_steps(host, &message, &terms);
-        problem::report_refused_updates(host, refusals);
-        if peer == host.view().own_short() {
-            // The called address leads to this host itself, or to another process with its id.
-            if let Some(address) = self.calls.on_own_call(section) {
-                self.seeds.on_answer(&address, peer, self.now);
-            } else if answer.is_for_twin {
-                Problem::Twin(sender).report(host);
-            }
+        if Packet::is_packet(&opened) {
+            let path = Path { address: source.into(), is_sealed: terms.is_sealed };
+            self.on_packet(host, Packet::decode(&opened)?, path, bytes.len());
             return Ok(());
         }
-
-        self.members.on_unheard(host, Extensions::unheard(&message).unwrap_or_default());
-        self.members.on_failed(host, Extensions::failed(&message).unwrap_or_default(), self.now);
-        match &call {
-            Some(call) if call.purpose == Purpose::Audit => self.audit(host, &message, &answer),
-            Some(call) if section.is_some() => {
-                self.members.meet(host.view(), peer, &call.callee.address, self.now);
-            }
-            _ => {}
+        let mut message = terms.decode(&opened)?;
+        // Such a message was meant for an earlier process at this address.
+        if Extensions::is_for_part(&message) {
+            return Ok(());
         }
-        if message.kind != Kind::Ack && (call.is_some() || section.is_some()) {
-            self.readiness.on_peer(Extensions::stage(&message), self.now);
-        }
-        if let Some(call) = &call
-            && message.kind == Kind::SynAck
-            && !host.has_stopped
-        {
-            self.traffic.rounds += 1;
-            follow_corrected_clock(host, &message);
-            if !answer.cx.has_skipped {
-                self.readiness.on_answer(&message, terms.part, self.now);
-            }
-            self.pull_keys(host, call, &message, &answer.cx);
-        }
-        let is_behind = self.is_behind(&message, &answer);
-        let has_replied = self.reply(host, &message, sender, answer, &terms);
-        if is_behind && !self.calls.is_pulling() {
-            self.pull(&message, sender, call.map(|call| call.callee.address), has_replied);
-        }
+        steps::spare_closed_host(host, &mut message);
+        let call = self.calls.on_answer(&message, bytes.len(), source, self.now);
+        self.on_message(host, &Arrival { message, source, len: bytes.len(), call }, terms);
         Ok(())
     }
 
-    /// Whether the sender of a message has more updates, which no call fetches yet.
-    fn is_behind(&self, message: &Message<'_>, answer: &Answer) -> bool {
-        if let Some(Part::Keys(_)) = Extensions::part(message) {
-            return answer.again && message.kind == Kind::Ack;
+    fn on_packet(&mut self, host: &mut Host, packet: Packet<'_>, path: Path, len: usize) {
+        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
+        let around = &mut Surroundings { host, members, stage: readiness.stage(), now: *now };
+        let result = catch_up.receive(around, outlet, packet, path);
+        self.calls.on_packet(len, self.now);
+        match result {
+            Ok(Some(Outcome::CaughtUp { stage, .. })) => {
+                self.readiness.on_complete_round(stage, self.now)
+            }
+            Ok(Some(Outcome::Confirmed(confirmation))) => {
+                self.confirmations.add(host, confirmation)
+            }
+            Ok(Some(Outcome::Undecoded { peer, .. })) => {
+                if let Some(callee) = self.members.callee(peer) {
+                    self.waiting.add(callee);
+                }
+            }
+            Ok(Some(Outcome::Unproven) | None) => {}
+            // The packet itself was valid, and may have completed other messages before.
+            Err(error) => note_refused(host, &error),
         }
-        let is_loading = self.readiness.is_loading(self.now) && !self.calls.has_lanes();
-        let is_push = message.kind == Kind::Ack && message.heard.is_none();
-        answer.again
-            || is_loading && answer.cx.is_news
-            || is_push && (message.more.is_some() || answer.cx.has_skipped)
     }
 
-    /// Sends the reply to a message. Returns whether its source gets a datagram.
+    /// Handles a message in this order: what it proves about its sender, its updates, what these
+    /// prove about the two states, the reply, and the rest of the round.
+    fn on_message(&mut self, host: &mut Host, arrival: &Arrival<'_>, mut terms: Terms) {
+        let Arrival { message, source, call, .. } = arrival;
+        match call {
+            Some(call) => self.on_answer(host, call, message.sender.short),
+            None => self.on_request(host, message, &mut terms),
+        }
+        terms.stage = self.readiness.stage();
+        terms.channels = steps::channels(host, false);
+        let (mut answer, _) = steps::take(host, &mut self.members, message, &terms, self.now);
+        if message.sender.short == host.view().own_short() {
+            return self.on_own_id(host, arrival, &answer);
+        }
+        self.follow_peer(host, arrival, &answer);
+        let mut goal = self.follow_request_to_confirm(host, arrival, &answer);
+        let reply_len = self.reply(host, message, source, answer.message.take(), &answer, &terms);
+        if goal.is_none() && self.needs_channel(host, arrival, &answer) {
+            goal = Some(Goal::Pull);
+        }
+        let has_opened =
+            goal.is_some_and(|it| self.open(host, arrival, it, &answer, &terms, reply_len));
+        if !has_opened && (goal.is_some() || self.is_behind(message, &answer)) {
+            self.pull_again(arrival, reply_len > 0);
+        }
+    }
+
+    /// Handles a message that answers no call, and sets the size and the section `call` of its
+    /// answer.
+    fn on_request(&mut self, host: &Host, message: &Message<'_>, terms: &mut Terms) {
+        let section = Extensions::call(message);
+        // A call to a member has reached another host, or has come back to this one.
+        if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token }) = section
+            && let Some(called) = self.calls.called(token, self.now)
+        {
+            self.members.on_wrong_host(called, self.now);
+        }
+        let lacks = stays(host).then_some(0);
+        terms.call = match section {
+            Some(CallSection::Ask { token }) => Some(CallSection::Answer { token, lacks }),
+            // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
+            _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
+            _ => None,
+        };
+        if !self.outlet.has_room_for_answer() {
+            terms.budget = 0;
+            terms.full_budget = 0;
+        }
+    }
+
+    /// The called address leads to this host itself, or to another process with its id.
+    fn on_own_id(&mut self, host: &mut Host, arrival: &Arrival<'_>, answer: &Answer) {
+        if let Some(address) = self.calls.on_own_call(Extensions::call(&arrival.message)) {
+            self.seeds.on_answer(&address, arrival.message.sender.short, self.now);
+        } else if answer.is_for_twin {
+            Problem::Twin(arrival.source).report(host);
+        }
+    }
+
+    /// Records what a message shows about its sender and about this host's readiness.
+    fn follow_peer(&mut self, host: &mut Host, arrival: &Arrival<'_>, answer: &Answer) {
+        let message = &arrival.message;
+        let has_gossiper = Extensions::call(message).is_some();
+        if message.kind != Kind::Ack && (arrival.call.is_some() || has_gossiper) {
+            self.readiness.on_peer(Extensions::stage(message), self.now);
+        }
+        let Some(call) = &arrival.call else { return };
+        if has_gossiper {
+            self.members.meet(host.view(), message.sender.short, &call.callee.address, self.now);
+        }
+        if message.kind == Kind::SynAck && !host.has_stopped {
+            self.traffic.rounds += 1;
+            steps::follow_corrected_clock(host, message);
+            if !answer.cx.has_skipped {
+                self.readiness.on_answer(message, self.now);
+            }
+        }
+    }
+
+    /// Handles the answer to a request to confirm. Returns a goal if that needs a channel.
+    fn follow_request_to_confirm(
+        &mut self,
+        host: &Host,
+        arrival: &Arrival<'_>,
+        answer: &Answer,
+    ) -> Option<Goal> {
+        if arrival.call.as_ref()?.purpose != Purpose::Confirm {
+            return None;
+        }
+        match self.confirmations.on_answer(host, &arrival.message, !answer.lacks.is_empty()) {
+            Next::Nothing => {}
+            Next::Round => {
+                self.call(self.members.callee(arrival.message.sender.short)?, Purpose::Confirm);
+            }
+            Next::Channel(claim) => return Some(Goal::Confirm(claim)),
+        }
+        None
+    }
+
+    /// Sends the reply to a message. Returns the bytes that its source gets, or may get.
     fn reply(
         &mut self,
         host: &mut Host,
         message: &Message<'_>,
-        sender: &[u8],
-        answer: Answer,
+        source: &[u8],
+        mut reply: Option<Vec<u8>>,
+        answer: &Answer,
         terms: &Terms,
-    ) -> bool {
-        let (section, mut reply) = (Extensions::call(message), answer.message);
+    ) -> usize {
+        let section = Extensions::call(message);
         let is_call = matches!(section, Some(CallSection::Ask { .. }));
         // A gossiper repeats a call that gets no reply, so another datagram can take its place.
-        if (is_call || reply.is_none()) && self.challenge(message.sender.short, sender) {
-            return true;
+        if (is_call || reply.is_none()) && self.challenge(message.sender.short, source) {
+            return self.pace.budget;
         }
         if is_call && message.kind == Kind::Ack && host.view().count() == 1 {
             // The members of a host that has lost its state may send it nothing but pings.
-            self.call(Callee::stranger(sender.into(), &self.pace), Purpose::Once);
-            return true;
+            self.call(Callee::stranger(source.into(), &self.pace), Purpose::Challenge);
+            return self.pace.budget;
         }
         let can_confirm = message.kind == Kind::Ack && stays(host);
         let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
@@ -485,15 +546,10 @@ impl Gossiper {
         {
             reply = Some(compose::signal(&mut host.data, terms, pong));
         }
-        let Some(reply) = reply else { return false };
-        match terms.call {
-            Some(CallSection::Answer { token, .. }) if reply.len() > self.pace.budget => {
-                Segment::cut(&reply, token, self.pace.budget)
-                    .for_each(|it| self.outlet.add(sender, it));
-            }
-            _ => self.outlet.add(sender, reply),
-        }
-        true
+        let Some(reply) = reply else { return 0 };
+        let len = reply.len();
+        self.outlet.add(source, reply);
+        len
     }
 
     /// Records that `peer` has answered a call, which proves its life and its address.
@@ -505,6 +561,10 @@ impl Gossiper {
         }
         if call.loses_all_rounds() {
             Problem::OnlySmallDatagrams(address).report(host);
+        }
+        // A stranger was pinged because it has updates, and may now get more than a ping.
+        if call.purpose == Purpose::Challenge && call.callee.member.is_none() {
+            self.call(call.callee.clone(), Purpose::Pull);
         }
     }
 
@@ -534,7 +594,7 @@ impl Gossiper {
         lacks: Option<u16>,
     ) -> Option<CallSection> {
         match section {
-            CallSection::Ask { token, .. } => Some(CallSection::Answer { token, lacks }),
+            CallSection::Ask { token } => Some(CallSection::Answer { token, lacks }),
             CallSection::Answer { .. } => None,
             CallSection::Probe { token, member } => {
                 // The sender cannot reach `member`. Ping that member, and reply at once with the
@@ -552,117 +612,140 @@ impl Gossiper {
             }
         }
     }
+}
 
-    /// Sets the size and the section `call` of the answer to a message.
-    fn fit_answer(&mut self, host: &Host, terms: &mut Terms, message: &Message<'_>, sender: &[u8]) {
-        let (token, window) = match Extensions::call(message) {
-            Some(CallSection::Ask { token, window }) => (token, usize::from(window)),
-            // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
-            _ if message.kind == Kind::Syn => (0, 1),
-            _ => (0, 0),
-        };
-        if window > 0 {
-            terms.call = Some(CallSection::Answer { token, lacks: stays(host).then_some(0) });
+// Catching up.
+impl Gossiper {
+    /// Whether the answer to a call has left something, and its sender accepts channels.
+    fn needs_channel(&self, host: &Host, arrival: &Arrival<'_>, answer: &Answer) -> bool {
+        let message = &arrival.message;
+        let is_answer = arrival.call.is_some() && message.kind == Kind::SynAck;
+        // An update that the host refuses would come again on the channel, and in full.
+        if !is_answer || Extensions::channels(message).is_none() || answer.cx.has_skipped {
+            return false;
         }
-        if !self.outlet.has_room_for_answer() {
-            (terms.budget, terms.full_budget) = (0, 0);
-        } else if window > 1 && self.calls.has_answered(sender) {
-            let len =
-                window.min(self.outlet.spare_datagrams()) * (self.pace.budget - Segment::HEAD_LEN);
-            let len = len.min(terms.message_bytes as usize).saturating_sub(terms.config.seal_len());
-            terms.budget = len.max(terms.full_budget);
-        } else if window > 1
-            && let Some(callee) = self.members.callee(message.sender.short)
-        {
-            // The address could be forged, so ping the sender before sending it long answers.
-            self.call(callee, Purpose::Ping);
-        }
+        // A peer that is still loading differs in much, and rarely has anything new.
+        let may_be_ahead = Extensions::stage(message) >= self.readiness.stage();
+        let is_needed = message.more.is_some() || is_partial(message, answer) && may_be_ahead;
+        is_needed && !host.has_stopped
     }
 
-    /// Starts another round with a peer that has more updates. `called` is the address at which it
-    /// has just answered.
-    fn pull(
+    /// Opens a channel to the source of an answer, which has got `reply_len` bytes in return.
+    fn open(
         &mut self,
-        message: &Message<'_>,
-        sender: &[u8],
-        called: Option<Vec<u8>>,
-        has_replied: bool,
-    ) {
-        let peer = message.sender.short;
-        let stranger = |address| Callee::stranger(address, &self.pace);
-        let mut callee = self.members.callee(peer);
-        if let Some(called) = called
-            && (self.calls.has_answered(sender) || self.seeds.has(&called))
-            && self
-                .members
-                .route(peer)
-                .is_none_or(|it| it.address() != called && it.answered_at().is_none())
-        {
-            callee = Some(stranger(called));
+        host: &mut Host,
+        arrival: &Arrival<'_>,
+        goal: Goal,
+        answer: &Answer,
+        terms: &Terms,
+        reply_len: usize,
+    ) -> bool {
+        let Arrival { message, source, len, call: Some(call) } = arrival else { return false };
+        let trip_ms = call.callee.trip_ms;
+        if matches!(goal, Goal::Pull) && !self.pulls().admit(Some(message.sender.short), trip_ms) {
+            return false;
         }
-        if let Some(callee) = callee {
-            let has_parts = Extensions::part(message).is_some();
-            self.call(callee, Purpose::Pull(if has_parts { Subject::Maps } else { Subject::All }));
-        } else if !has_replied {
-            // The address could be forged, so send it at most one datagram for each that came.
-            self.call(stranger(sender.to_vec()), Purpose::Once);
+        let mut credit = usize::MAX;
+        if call.callee.address != *source {
+            credit = (MAX_AMPLIFICATION * len).saturating_sub(reply_len);
         }
+        let path = Path { address: source.to_vec(), is_sealed: terms.is_sealed };
+        let peer = Answerer {
+            sender: message.sender,
+            path,
+            trip_ms,
+            credit,
+            differs_much: is_partial(message, answer),
+        };
+        host.reconciler.end_sweep();
+        self.catch_up.open(host, peer, goal, self.now)
     }
 
-    /// Starts to compare the shared keys if a pull of the maps shows that they differ, or goes on.
-    fn pull_keys(&mut self, host: &mut Host, call: &Call, answer: &Message<'_>, cx: &Context) {
-        let mut lanes = Vec::new();
-        if let Purpose::Pull(Subject::Keys(lane)) = call.purpose
-            && let Some(step) = lane.follow(host.view(), answer, cx)
-        {
-            self.gap = step.gap;
-            self.readiness.on_slice(answer, step.settled, self.now);
-            if let Some(lane) = step.next {
-                lanes = lane.split(self.calls.spare_lanes());
-            }
-        } else if let Some(theirs @ Part::Maps { .. }) = Extensions::part(answer)
-            && theirs != compose::own_part(host, theirs)
-            && !self.calls.has_lanes()
-        {
-            self.calls.end_lanes();
-            self.readiness.on_first_slice();
-            lanes.push(Lane::new(self.gap));
-        }
-        for lane in lanes {
-            self.call(call.callee.clone(), Purpose::Pull(Subject::Keys(lane)));
-        }
+    const fn pulls(&self) -> Running<'_> {
+        Running { calls: &self.calls, catch_up: &self.catch_up, now: self.now }
     }
 
-    /// Handles the answer to a question of an audit.
-    fn audit(&mut self, host: &Host, message: &Message<'_>, answer: &Answer) {
-        let view = host.view();
-        let peer = message.sender.short;
-        if !answer.lacks.is_empty() {
-            // The member holds a deleted value. A later audit shows whether it got the objection.
-            return self.audits.retain(|member| member != peer);
-        }
-        match self.audits.on_answer(host, message) {
-            Some(it) if it.ticket < FAREWELL => self.confirmation = Some(it),
-            Some(it)
-                if it.refuses.is_none()
-                    && view.copies.at(peer).is_some_and(Replica::is_running) =>
-            {
-                self.farewell = Some(it.ticket);
+    /// Whether the sender of a message has more updates.
+    fn is_behind(&self, message: &Message<'_>, answer: &Answer) -> bool {
+        let is_push = message.kind == Kind::Ack && message.heard.is_none();
+        answer.again
+            || self.readiness.is_loading(self.now) && answer.cx.is_news
+            || is_push && (message.more.is_some() || answer.cx.has_skipped)
+    }
+
+    /// Plans another round with the sender of a message.
+    fn pull_again(&mut self, arrival: &Arrival<'_>, has_replied: bool) {
+        let peer = arrival.message.sender.short;
+        let stranger = |address: &[u8]| Callee::stranger(address.into(), &self.pace);
+        let is_unproven = |called: &[u8]| {
+            let route = self.members.route(peer);
+            route.is_none_or(|it| it.address() != called && it.answered_at().is_none())
+        };
+        let callee = match (&arrival.call, self.members.callee(peer)) {
+            (Some(Call { callee, .. }), _) if is_unproven(&callee.address) => {
+                stranger(&callee.address)
             }
-            _ => {}
+            (_, Some(member)) => member,
+            _ if has_replied => return,
+            // The source can be forged, so it gets one datagram, of a limited size.
+            _ if MAX_AMPLIFICATION * arrival.len >= self.pace.budget => {
+                return self.call(stranger(arrival.source), Purpose::Once);
+            }
+            _ => return self.call(stranger(arrival.source), Purpose::Challenge),
+        };
+        self.waiting.add(callee);
+    }
+
+    fn start_waiting_pull(&mut self) {
+        if self.pace.bytes_per_second > 0 && self.calls.awaits_updates() {
+            return;
         }
-        if self.audits.has(peer)
-            && let Some(callee) = self.members.callee(peer)
-        {
-            self.call(callee, Purpose::Audit);
+        let running = Running { calls: &self.calls, catch_up: &self.catch_up, now: self.now };
+        if let Some(callee) = self.waiting.take_next(&running) {
+            self.call(callee, Purpose::Pull);
         }
     }
 }
 
 // What the gossiper sends by itself.
 impl Gossiper {
+    /// Does what is due. Verdicts come first, because they change the card and the choice of peers.
+    /// Then the outlet goes to pushes, to calls, and last to the channels, which take any room.
     fn work(&mut self, host: &mut Host) {
-        let (now, is_round_due) = (self.now, self.now >= self.next_round);
+        let is_round_due = self.now >= self.next_round;
+        self.judge_members(host, is_round_due);
+        while let Some(seed) = self.seeds.take_new() {
+            self.calls.end_seed(&seed);
+            self.call(Callee::stranger(seed, &self.pace), Purpose::Seed);
+        }
+        self.start_waiting_pull();
+        if is_round_due {
+            self.start_rounds(host);
+            self.members.check_own_card(host);
+        }
+        self.say_farewell(host);
+        host.is_searching = host.is_searching && self.is_searching(host);
+        self.update_readiness(host, is_round_due);
+        self.push(&mut host.data);
+        self.send_calls(host);
+        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
+        let around = &mut Surroundings { host, members, stage: readiness.stage(), now: *now };
+        catch_up.transmit(around, outlet);
+        self.due = self.next_due(host);
+    }
+
+    fn next_due(&self, host: &Host) -> u64 {
+        let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
+        let channels = self.catch_up.due(self.now + self.outlet.channel_wait_ms());
+        let asking = Some(self.confirmations.due());
+        let later = [self.members.due(host), self.pushes.due(&host.data), asking];
+        let later = later.into_iter().flatten().filter(|at| *at > self.now);
+        later.chain(calls).chain(channels).fold(self.next_round, u64::min)
+    }
+
+    /// Reads the cards and the calls without an answer, and publishes the host's own card.
+    fn judge_members(&mut self, host: &mut Host, is_round_due: bool) {
+        let now = self.now;
         let silent = self.calls.take_silent(now);
         let mut doubted = self.members.follow(host, now, is_round_due || !silent.is_empty());
         for call in silent {
@@ -677,43 +760,30 @@ impl Gossiper {
                 Problem::SilentSeed(&call.callee.address).report(host);
             }
         }
-        self.audits.retain(|member| self.calls.is_auditing(member));
+        self.confirmations.retain(|member| self.calls.is_confirming(member));
         self.calls.retain_checks(|short, since| self.members.is_doubted_since(short, since));
         doubted.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
         self.members.publish(host);
-
-        while let Some(seed) = self.seeds.take_new() {
-            self.calls.end_seed(&seed);
-            self.call(Callee::stranger(seed, &self.pace), Purpose::Seed);
-        }
-        if is_round_due {
-            self.start_rounds(host);
-            self.members.check_own_card(host);
-            if !self.is_ready() && now > READY_TIMEOUTS * self.pace.timeout_ms {
-                Problem::NotReady.report(host);
-            }
-        }
-        if host.has_stopped {
-            self.stopped_at.get_or_insert(now);
-        }
-        let is_going = host.has_stopped || host.view().own().status == Status::Left;
-        if is_going && self.farewell != Some(farewell_ticket(host)) {
-            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
-        }
-        host.is_searching = host.is_searching && self.is_searching(host);
-        if !self.is_ready() {
-            self.update_readiness(host);
-        }
-        self.push(&mut host.data);
-        self.send_calls(host);
-
-        let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
-        let later = [self.members.due(host), self.pushes.due(&host.data), Some(self.asking.1)];
-        let later = later.into_iter().flatten().filter(|at| *at > now);
-        self.due = later.chain(calls).fold(self.next_round, u64::min);
     }
 
-    fn update_readiness(&mut self, host: &Host) {
+    /// Asks members to confirm the final state of a host that has left or stopped.
+    fn say_farewell(&mut self, host: &Host) {
+        if host.has_stopped {
+            self.stopped_at.get_or_insert(self.now);
+        }
+        let is_going = host.has_stopped || host.view().own().status == Status::Left;
+        if is_going && !self.confirmations.has_farewell(host) {
+            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
+        }
+    }
+
+    fn update_readiness(&mut self, host: &mut Host, may_warn: bool) {
+        if self.is_ready() {
+            return;
+        }
+        if may_warn && self.now > READY_TIMEOUTS * self.pace.timeout_ms {
+            Problem::NotReady.report(host);
+        }
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = || self.members.have_arrived(host.view());
@@ -742,9 +812,18 @@ impl Gossiper {
         for callee in callees {
             let Some(member) = callee.member else { continue };
             self.members.check_address(host, member);
+            // A round would fetch what a pull is bringing.
             let has_room = self.calls.has_room(self.now)
+                && !self.catch_up.is_long_busy_with(member, self.now)
+                && self.pulls().admit(Some(member), callee.trip_ms)
                 && self.members.spend(member, self.pace.budget, self.now);
             self.call(callee, if has_room { Purpose::Round } else { Purpose::Ping });
+        }
+        // Only a call can show that the peer of a stalled channel has failed.
+        for peer in self.catch_up.stalled_peers(self.now) {
+            if let Some(callee) = self.members.callee(peer) {
+                self.call(callee, Purpose::Ping);
+            }
         }
         self.call_outsiders(own, interval);
     }
@@ -775,8 +854,9 @@ impl Gossiper {
     }
 
     fn push(&mut self, data: &mut Data) {
-        let is_behind = self.calls.is_pulling();
-        let Some(push) = self.pushes.next(data, &self.pace, self.now, is_behind) else {
+        let is_loading_from =
+            |peer| self.catch_up.is_receiving_from(peer) || self.calls.is_pulling_from(peer);
+        let Some(push) = self.pushes.next(data, &self.pace, self.now, is_loading_from) else {
             return;
         };
         // With this fanout, a change misses some host of the cluster in about one of twenty cases.
@@ -805,14 +885,18 @@ impl Gossiper {
                     continue;
                 }
             };
-            (terms.call, terms.stage) = (Some(attempt.section), self.readiness.stage());
-            let datagram = if attempt.purpose == Purpose::Audit
+            terms.call = Some(attempt.section);
+            terms.stage = self.readiness.stage();
+            terms.channels = steps::channels(host, false);
+            terms.stream.is_pull = attempt.purpose != Purpose::Confirm
+                && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
+            let datagram = if attempt.purpose == Purpose::Confirm
                 && let Some(member) = attempt.callee.member
-                && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
+                && let Some(page) = self.confirmations.prepare(member, host.view(), terms.budget)
             {
-                compose::question(&mut host.data, &terms, out, ages)
+                compose::page(&mut host.data, &terms, page)
             } else if attempt.is_round {
-                compose::syn(host, attempt.purpose, terms.clone())
+                host.build_syn(&terms)
             } else {
                 compose::signal(&mut host.data, &terms, attempt.section)
             };
@@ -835,34 +919,13 @@ impl Gossiper {
     }
 }
 
-/// Starts a generation of the present if the host has begun with a clock that was far ahead. The
-/// sender of `answer` must agree with the host's clock, which could otherwise be the wrong one.
-fn follow_corrected_clock(host: &mut Host, answer: &Message<'_>) {
-    let env = &host.view().env;
-    if env.is_too_far_ahead(host.data.own().generation)
-        && !env.is_too_far_ahead(answer.sender.generation)
-        && answer.acked.is_none()
-        && let Some(clock) = env.clock
-        && clock.wall_ms >= FIRST_REAL_MS
-        && host.data.state.own_map.acks.all(&host.view().copies).all(|version| version == 0)
-        && let Err(error) = host.identity.renew_at(&mut host.data.writer(), clock.wall_ms)
-    {
-        Problem::CannotPublish(error).report(host);
-    }
-    host.pass_on();
+/// Whether a round has not found all differences, by its SynAck and this host's answer to that.
+fn is_partial(message: &Message<'_>, answer: &Answer) -> bool {
+    answer.cx.is_partial || Extensions::swept(message).is_some()
 }
 
-/// Whether the host has neither left nor stopped. Otherwise it confirms nobody's state.
-fn stays(host: &Host) -> bool {
-    host.view().own().is_running() && !host.has_stopped
-}
-
-/// The ticket of a host that has left or stopped. It changes with each further write.
-fn farewell_ticket(host: &Host) -> u64 {
-    FAREWELL
-        | keyed_hash(
-            host.generation(),
-            host.shared_write_count() + host.view().own().max_version,
-            b"",
-        )
+/// Counts a message that the gossiper drops, and warns of it.
+fn note_refused(host: &mut Host, error: &Error) {
+    host.note_refused(error);
+    host.ignored.add(Reason::Invalid(*error));
 }

@@ -19,7 +19,7 @@ use crate::ground::env::Env;
 use crate::ground::fragments::PartialUpdate;
 use crate::ground::journal::Journal;
 use crate::ground::usage::Usage;
-use crate::sketch::{FullSketch, KeySketches, Numbers};
+use crate::sketch::{FullSketch, Numbers};
 use crate::wire::short::ShortId;
 
 /// All that a map borrows while it changes.
@@ -43,8 +43,6 @@ pub(crate) struct Summary {
     /// The versions of everything except the host's own map, summed into a few cells for comparison
     /// with a peer. `None` until it is first needed.
     pub(crate) full_sketch: Option<Arc<FullSketch>>,
-    /// The same for slices of the shared keys, which only gossipers compare.
-    pub(crate) key_sketches: Option<Arc<KeySketches>>,
     /// The maps and keys with a partly received update, or in repair after a missed compaction.
     pub(crate) unfinished: Arc<BTreeSet<ShortId>>,
 }
@@ -57,15 +55,6 @@ impl Ground<'_> {
             && let Some(sketch) = &mut self.summary.full_sketch
         {
             Arc::make_mut(sketch).change(short, before, after);
-        }
-    }
-
-    /// Like [`update_sketch`](Self::update_sketch), for the version of a shared key.
-    #[inline]
-    pub(crate) fn update_key_sketches(&mut self, short: ShortId, before: u64, after: u64) {
-        self.update_sketch(short, (0, before), (0, after));
-        if let Some(sketches) = &mut self.summary.key_sketches {
-            Arc::make_mut(sketches).change(short, before, after);
         }
     }
 

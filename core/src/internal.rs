@@ -36,9 +36,9 @@ use crate::wire::short::ShortId;
 
 pub use crate::control::Control;
 pub use crate::data::outbox::Source;
-pub use crate::gossiper::audits::Confirmation;
+pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
-pub use crate::round::lack::Lack;
+pub use crate::round::lack::{Lack, Lacks};
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::Pusher;
 pub use crate::totals::Room;
@@ -495,7 +495,7 @@ impl Gossiper {
 
     /// Takes the confirmation in the last received datagram.
     pub const fn take_confirmation(&mut self) -> Option<Confirmation> {
-        self.confirmation.take()
+        self.confirmations.take_latest()
     }
 }
 

@@ -47,6 +47,7 @@ extern crate alloc;
 extern crate std;
 
 mod batch;
+mod channel;
 mod config;
 mod control;
 mod data;

@@ -23,7 +23,7 @@ pub(crate) mod describe;
 pub(crate) mod flow;
 pub(crate) mod grant;
 pub(crate) mod lack;
-mod packing;
+pub(crate) mod packing;
 pub(crate) mod pinning;
 mod policy;
 pub(crate) mod put;
@@ -81,13 +81,6 @@ pub(crate) struct Plan {
     held: Option<u64>,
     /// The seed of the random choices in the Syn.
     pub(crate) seed: u64,
-}
-
-impl Plan {
-    /// The plan for a Syn with a request that the caller has chosen.
-    pub(crate) const fn of(request: Request, seed: u64) -> Self {
-        Plan { request, sweeps: false, held: None, seed }
-    }
 }
 
 /// How far a host relies on the sender of a message.
@@ -204,8 +197,8 @@ pub(crate) fn compare<'a>(
     grant: &Grant,
     seed: u64,
 ) -> Comparison<'a> {
-    let sample = Sample::new(terms.budget, terms.policy, seed);
-    let mut found = Comparison::new(view, message, sample, terms.slice());
+    let sample = Sample::new(terms.budget, terms.policy, !grant.shared_first, seed);
+    let mut found = Comparison::new(view, message, sample);
     found.missing.retain(|missing| !terms.stream.is_pull && grant.allows(view, missing));
     found
 }
@@ -268,6 +261,11 @@ impl Reconciler {
             self.sweep = cx.sweep;
         }
         self.room_needed = cx.room_needed;
+    }
+
+    /// Ends the sweep, because a round on a channel takes its place.
+    pub(crate) fn end_sweep(&mut self) {
+        self.sweep = Sweep::default();
     }
 
     pub(crate) const fn room_needed(&self) -> usize {

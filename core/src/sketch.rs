@@ -19,7 +19,6 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::sketch::salt::{NumberKind, Placement, Salt};
-use crate::wire::part::Slice;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{Cell, MAX_CELLS, MAX_ROW, ROW_LENGTHS, ROWS};
 
@@ -123,75 +122,6 @@ impl FullSketch {
         };
         fold(cells, long_row, row)
     }
-}
-
-/// The cells of the largest sketch of a slice. They fit into a datagram of the usual size.
-pub(crate) const SLICE_CELLS: usize = 48;
-
-/// The short ids in one bucket of [`KeySketches`] differ only in this many low bits.
-const BUCKET_BITS: u32 = 57;
-
-/// A small sketch for each of 128 *buckets*, which are equal ranges of the shared keys' short ids.
-/// The sketch of any slice of these ids then needs a visit only to the keys at its two edges.
-#[derive(Clone, Debug)]
-pub(crate) struct KeySketches {
-    pub(crate) salt: Salt,
-    buckets: Vec<[Cell; SLICE_CELLS]>,
-    /// All buckets, folded into one cell.
-    pub(crate) sum: Cell,
-}
-
-impl KeySketches {
-    pub(crate) fn new(cluster: u64) -> Self {
-        let buckets = vec![[Cell::default(); SLICE_CELLS]; 1 << (u64::BITS - BUCKET_BITS)];
-        KeySketches { salt: Salt::new(cluster), buckets, sum: Cell::default() }
-    }
-
-    /// Updates the sketches after the version of a key has changed.
-    pub(crate) fn change(&mut self, short: ShortId, before: u64, after: u64) {
-        let bucket = &mut self.buckets[(short >> BUCKET_BITS) as usize];
-        self.sum =
-            self.sum.plus(&add_version(bucket, &self.salt, short, after.wrapping_sub(before)));
-    }
-
-    /// Returns the sketch of a slice, if one with `size` cells can be made. `versions` lists the
-    /// keys in an inclusive range of short ids.
-    pub(crate) fn sketch<I: Iterator<Item = (ShortId, u64)>>(
-        &self,
-        slice: Slice,
-        size: usize,
-        versions: impl Fn(ShortId, ShortId) -> I,
-    ) -> Option<Vec<Cell>> {
-        if size < ROWS || !SLICE_CELLS.is_multiple_of(size) {
-            return None;
-        }
-        let (first, last) = (slice.first, slice.end - 1);
-        let mut cells = [Cell::default(); SLICE_CELLS];
-        for at in first >> BUCKET_BITS..=last >> BUCKET_BITS {
-            let lowest = at << BUCKET_BITS;
-            let highest = lowest | ((1 << BUCKET_BITS) - 1);
-            if first <= lowest && highest <= last {
-                for (cell, more) in cells.iter_mut().zip(&self.buckets[at as usize]) {
-                    *cell = cell.plus(more);
-                }
-            } else {
-                for (short, version) in versions(first.max(lowest), last.min(highest)) {
-                    add_version(&mut cells, &self.salt, short, version);
-                }
-            }
-        }
-        Some(fold(&cells, SLICE_CELLS / ROWS, size / ROWS))
-    }
-}
-
-/// Adds a key's version, or a change of it, to one cell in each row. Returns what it has added.
-fn add_version(cells: &mut [Cell], salt: &Salt, short: ShortId, version: u64) -> Cell {
-    let placement = salt.placement(short, NumberKind::Version);
-    let cell = Cell::of(version as i64, &placement);
-    for at in placement.cells(cells.len() / ROWS) {
-        cells[at] = cells[at].plus(&cell);
-    }
-    cell
 }
 
 /// Folds rows of `long_row` cells into rows of `row` cells.

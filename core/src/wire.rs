@@ -37,7 +37,7 @@ pub(crate) mod ledger;
 pub(crate) mod lines;
 pub(crate) mod message;
 pub(crate) mod notice;
-pub(crate) mod part;
+pub(crate) mod packet;
 pub(crate) mod push;
 pub(crate) mod rates;
 pub(crate) mod reader;

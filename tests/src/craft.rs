@@ -72,6 +72,8 @@ pub mod tag {
     pub const STAGE: u64 = 60;
     /// The new members that have failed.
     pub const FAILED: u64 = 62;
+    /// The sender is a gossiper that accepts channels.
+    pub const CHANNELS: u64 = 64;
 }
 
 /// The version that stands for an eviction.

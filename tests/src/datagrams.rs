@@ -8,6 +8,9 @@ use plasmid_core::{Config, Gossiper, GossiperConfig, Host, MemberState};
 
 pub use network::{Datagram, Network, Process, SERVICE};
 
+/// The first byte of an unsealed packet of a channel.
+pub const CHANNEL: u8 = 4;
+
 /// A host and its program.
 pub struct Member {
     /// The host.

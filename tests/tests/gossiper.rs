@@ -1,6 +1,7 @@
 //! Gossipers on a simulated network, in virtual time.
 
 mod addresses;
+mod bounds;
 mod failures;
 mod leaving;
 mod membership;

@@ -7,6 +7,7 @@ mod files;
 mod hosts;
 mod json;
 mod messages;
+mod packets;
 mod pushes;
 mod sealed;
 mod sections;

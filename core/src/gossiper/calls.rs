@@ -5,14 +5,11 @@
 //! Each attempt has a token: the call's random number plus the time since its start. So an answer
 //! proves that its sender is alive now, and gives the round-trip time. A replay proves nothing.
 
-use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
-use core::mem;
 
 use crate::gossiper::config::Pace;
 use crate::gossiper::congestion::Congestion;
-use crate::gossiper::lane::Lane;
-use crate::wire::call::{CallSection, Segment};
+use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
@@ -35,9 +32,6 @@ const WITNESSES: u32 = 3;
 
 /// The limit on open calls, for each purpose that peers or the program can cause at will.
 const MAX_OPTIONAL_CALLS: usize = 64;
-
-/// The number of addresses that are remembered as having answered.
-const MAX_ANSWERED: usize = 256;
 
 /// The receiver of a call.
 #[derive(Clone, Debug)]
@@ -68,10 +62,10 @@ pub(super) enum Purpose {
     Round,
     /// The first round with a seed.
     Seed,
-    /// A round with a peer that has more updates. Its answer can have several datagrams.
-    Pull(Subject),
-    /// A question of an [audit](super::audits): does the member hold all that this host has?
-    Audit,
+    /// A round with a peer that has more updates.
+    Pull,
+    /// A round that asks a member to [confirm](super::confirmation) that it holds the host's state.
+    Confirm,
     /// A round that is not repeated.
     Once,
     /// Asks only for a sign of life.
@@ -83,33 +77,14 @@ pub(super) enum Purpose {
     Check,
 }
 
-/// What a pull compares.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Subject {
-    /// The whole state, for a peer that cannot compare a part of it.
-    All,
-    /// The participants' maps, which tell who the members are.
-    Maps,
-    /// The next slice of the shared keys.
-    Keys(Lane),
-}
-
 impl Purpose {
-    const fn is_pull(self) -> bool {
-        matches!(self, Purpose::Pull(_))
-    }
-
-    const fn is_lane(self) -> bool {
-        matches!(self, Purpose::Pull(Subject::Keys(_)))
-    }
-
     /// How many attempts send a Syn before the call changes to pings. Some calls keep sending Syns,
     /// because a host without a gossiper answers no ping.
     const fn rounds(self) -> u32 {
         match self {
             Purpose::Ping | Purpose::Challenge => 0,
             Purpose::Once | Purpose::Check | Purpose::Round => 1,
-            Purpose::Audit | Purpose::Pull(_) | Purpose::Seed => u32::MAX,
+            Purpose::Confirm | Purpose::Pull | Purpose::Seed => u32::MAX,
         }
     }
 
@@ -130,9 +105,8 @@ pub(super) struct Call {
     attempts: u32,
     /// How often in a row the callee has answered a ping, but not the Syn before it.
     lost_rounds: u32,
-    /// The token of the last Syn, and the segments (datagrams) of its answer that have arrived.
-    segments: (u64, BTreeMap<u8, Vec<u8>>),
-    has_last_segment: bool,
+    /// The token of the last Syn.
+    round_token: u64,
 }
 
 impl Call {
@@ -141,8 +115,8 @@ impl Call {
         self.lost_rounds == MAX_LOST_ROUNDS
     }
 
-    const fn is_pulling_maps(&self) -> bool {
-        self.purpose.is_pull() && !self.purpose.is_lane() && !self.is_overdue()
+    fn is_pulling(&self) -> bool {
+        self.purpose == Purpose::Pull && !self.is_overdue()
     }
 
     const fn is_overdue(&self) -> bool {
@@ -175,31 +149,23 @@ pub(super) struct Calls {
     /// The calls whose time is over. On a congested link, their answers can still arrive.
     over: Vec<Call>,
     congestion: Congestion,
-    /// The addresses from which answers have come, newest first.
-    answered: VecDeque<Vec<u8>>,
 }
 
 impl Calls {
     pub(super) const fn new(pace: Pace) -> Self {
-        Calls {
-            pace,
-            open: Vec::new(),
-            over: Vec::new(),
-            congestion: Congestion::new(pace),
-            answered: VecDeque::new(),
-        }
+        Calls { pace, open: Vec::new(), over: Vec::new(), congestion: Congestion::new(pace) }
     }
 
     /// Starts a call, unless the same one is open. Returns whether it has.
     pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> bool {
         let (address, member) = (&callee.address, callee.member);
         let is_optional =
-            !purpose.is_repeated() || matches!(purpose, Purpose::Pull(_) | Purpose::Audit);
+            !purpose.is_repeated() || matches!(purpose, Purpose::Pull | Purpose::Confirm);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);
-        // An audit has one question at a time, even if its member changes its address.
+        // A member gets one request to confirm at a time, even if it changes its address.
         let is_same = |it: &Call| {
             it.callee.member == member
-                && (it.callee.address == *address || purpose == Purpose::Audit)
+                && (it.callee.address == *address || purpose == Purpose::Confirm)
         };
         // Start no round or ping to a peer whose answer is late: it could worsen a congestion.
         let is_late = |it: &Call| {
@@ -207,7 +173,7 @@ impl Calls {
         };
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
         // A round would fetch the same updates as a pull from that peer.
-        let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling_maps();
+        let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling();
         if can_wait && self.open.iter().any(is_late)
             || purpose == Purpose::Round && self.open.iter().any(is_pulled)
             || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
@@ -223,7 +189,7 @@ impl Calls {
                 (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
             Purpose::Challenge => (now, now + self.pace.interval_ms / 2),
-            Purpose::Pull(_) => (free_at, free_at + patience),
+            Purpose::Pull => (free_at, free_at + patience),
             _ => (now, now + patience),
         };
         self.open.push(Call {
@@ -235,8 +201,7 @@ impl Calls {
             due,
             attempts: 0,
             lost_rounds: 0,
-            segments: Default::default(),
-            has_last_segment: false,
+            round_token: 0,
         });
         true
     }
@@ -268,26 +233,14 @@ impl Calls {
     }
 
     pub(super) fn next_attempt(&mut self, now: u64) -> Option<Attempt> {
-        let lanes = self.lanes().count().max(1) as u8;
         let call =
             self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
         let retry_ms = self.congestion.retry_ms(call.callee.trip_ms);
-        let is_pull = call.purpose.is_pull();
-        // A single loss need not mean congestion. Only repeated ones halve the window.
-        if is_pull && call.attempts == 1 {
-            self.congestion.narrow();
-        }
-        // The end of the last answer has come, so nothing waits in a queue.
-        if call.has_last_segment {
-            call.attempts = 0;
-        }
         call.attempts += 1;
+        // A member answers pings, which show whether the last answer is lost or only late.
         let may_be_queued =
-            is_pull && call.attempts > 2 && self.answered.contains(&call.callee.address);
+            call.purpose == Purpose::Pull && call.attempts > 2 && call.callee.member.is_some();
         let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
-        if is_pull && is_round && call.attempts > 2 {
-            self.congestion.halve();
-        }
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
         // pace, but at most one per round-trip time.
         let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
@@ -304,17 +257,12 @@ impl Calls {
         };
         let token = call.token.wrapping_add(now - call.started);
         if is_round {
-            (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
+            call.round_token = token;
         }
-        let window = match call.purpose {
-            Purpose::Pull(Subject::Keys(_)) => self.congestion.window().div_ceil(lanes),
-            Purpose::Pull(_) => self.congestion.window(),
-            _ => 1,
-        };
         let mut attempt = Attempt {
             callee: call.callee.clone(),
             purpose: call.purpose,
-            section: CallSection::Ask { token, window },
+            section: CallSection::Ask { token },
             is_round,
             probe: None,
             overdue: None,
@@ -330,31 +278,6 @@ impl Calls {
             attempt.probe = Some((CallSection::Probe { token, member }, seed));
         }
         Some(attempt)
-    }
-
-    /// Adds a segment. Returns the message once it is whole.
-    pub(super) fn on_segment(
-        &mut self,
-        segment: &Segment<'_>,
-        now: u64,
-        max_len: u64,
-    ) -> Option<Vec<u8>> {
-        let is_it = |call: &&mut Call| {
-            call.purpose.is_pull() && call.attempts > 0 && call.segments.0 == segment.token
-        };
-        let Call { callee, segments: (_, parts), due, has_last_segment, .. } =
-            self.open.iter_mut().find(is_it)?;
-        let len = parts.values().map(Vec::len).sum::<usize>() + segment.bytes.len();
-        if len as u64 > max_len || parts.contains_key(&segment.index) {
-            return None;
-        }
-        parts.insert(segment.index, segment.bytes.into());
-        // After the last segment, only reordered ones can come, so retry sooner.
-        *has_last_segment |= segment.index + 1 == segment.count;
-        let retry_ms = self.congestion.retry_ms(callee.trip_ms);
-        *due = now + if *has_last_segment { self.congestion.jitter_ms() } else { retry_ms };
-        let is_whole = parts.len() == usize::from(segment.count);
-        is_whole.then(|| Vec::from_iter(mem::take(parts).into_values()).concat())
     }
 
     /// Ends the call that a message of `len` bytes answers, and returns it.
@@ -390,20 +313,9 @@ impl Calls {
         if let Some(trip_ms) = trip_ms {
             self.congestion.on_trip(trip_ms);
             call.callee.trip_ms = trip_ms;
-            self.answered.retain(|address| address != sender);
-            self.answered.truncate(MAX_ANSWERED - 1);
-            self.answered.push_front(sender.into());
         }
-        let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
-        if call.purpose.is_pull() {
-            // A slow answer also halves the window: a backlog would delay the peer's signs of life.
-            if is_lost || trip_ms > Some(call.callee.patience_ms() / 4) {
-                self.congestion.halve();
-            } else {
-                self.congestion.widen();
-            }
-        }
-        if is_lost && matches!(call.purpose, Purpose::Pull(_) | Purpose::Round) {
+        let is_lost = message.kind == Kind::Ack && token != Some(call.round_token);
+        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
             call.lost_rounds += 1;
             if !call.loses_all_rounds() {
                 self.restart(&call, now);
@@ -427,11 +339,11 @@ impl Calls {
 
     /// Ends a call whose address has turned out to lead to this host itself. Returns the address.
     pub(super) fn on_own_call(&mut self, section: Option<CallSection>) -> Option<Vec<u8>> {
-        let CallSection::Ask { token, .. } = section? else { return None };
+        let CallSection::Ask { token } = section? else { return None };
         let at = self
             .open
             .iter()
-            .position(|call| call.callee.member.is_none() && call.segments.0 == token)?;
+            .position(|call| call.callee.member.is_none() && call.round_token == token)?;
         Some(self.open.swap_remove(at).callee.address)
     }
 
@@ -444,11 +356,7 @@ impl Calls {
         self.over.retain(|call| now < call.deadline + 2 * call.callee.patience_ms());
         let silent = Vec::from_iter(self.open.extract_if(.., is_over));
         for call in silent.iter().filter(|call| call.callee.member.is_some()) {
-            self.over.push(Call {
-                purpose: Purpose::Ping,
-                segments: Default::default(),
-                ..call.clone()
-            });
+            self.over.push(Call { purpose: Purpose::Ping, ..call.clone() });
         }
         silent
     }
@@ -466,45 +374,37 @@ impl Calls {
         });
     }
 
-    pub(super) fn is_auditing(&self, member: ShortId) -> bool {
+    pub(super) fn is_confirming(&self, member: ShortId) -> bool {
         self.open
             .iter()
-            .any(|call| (call.purpose, call.callee.member) == (Purpose::Audit, Some(member)))
+            .any(|call| (call.purpose, call.callee.member) == (Purpose::Confirm, Some(member)))
     }
 
-    pub(super) fn has_answered(&self, address: &[u8]) -> bool {
-        self.answered.iter().any(|it| it == address)
+    /// The times for which the open pulls have waited.
+    pub(super) fn pull_delays_ms(&self, now: u64) -> impl Iterator<Item = u64> {
+        let pulls = self.open.iter().filter(|call| call.is_pulling());
+        pulls.map(move |call| now.saturating_sub(call.started.max(self.congestion.free_at())))
     }
 
-    /// Whether the host is fetching maps. Two pulls at a time would fetch the same updates. A
-    /// limited link has no room for that even if one of them is a regular round.
-    pub(super) fn is_pulling(&self) -> bool {
-        let is_round = |call: &Call| call.purpose == Purpose::Round && !call.is_overdue();
-        self.open.iter().any(Call::is_pulling_maps)
-            || self.pace.bytes_per_second > 0 && self.open.iter().any(is_round)
+    pub(super) fn is_pulling_from(&self, peer: ShortId) -> bool {
+        self.open.iter().any(|call| call.is_pulling() && call.callee.member == Some(peer))
     }
 
-    /// Whether the host's link has room for the answer to a round.
+    /// Counts a packet of a channel towards the host's link.
+    pub(super) fn on_packet(&mut self, len: usize, now: u64) {
+        self.congestion.on_received(len, now);
+    }
+
+    /// Whether the host's link has room for the answer to a round. A limited link has room for one
+    /// answer at a time.
     pub(super) fn has_room(&self, now: u64) -> bool {
-        self.pace.bytes_per_second == 0 || self.congestion.free_at() <= now && !self.is_pulling()
+        self.pace.bytes_per_second == 0
+            || self.congestion.free_at() <= now && !self.awaits_updates()
     }
 
-    fn lanes(&self) -> impl Iterator<Item = &Call> {
-        self.open.iter().filter(|call| call.purpose.is_lane())
-    }
-
-    /// Whether the host is fetching shared keys, from a peer that still answers.
-    pub(super) fn has_lanes(&self) -> bool {
-        self.lanes().any(|call| !call.is_overdue())
-    }
-
-    /// The number of further lanes that fit into the window, with two datagrams for each.
-    pub(super) fn spare_lanes(&self) -> usize {
-        usize::from(self.congestion.window() / 2).saturating_sub(self.lanes().count())
-    }
-
-    pub(super) fn end_lanes(&mut self) {
-        self.open.retain(|call| !call.purpose.is_lane());
+    pub(super) fn awaits_updates(&self) -> bool {
+        let is_round = |call: &Call| call.purpose == Purpose::Round && !call.is_overdue();
+        self.open.iter().any(|call| call.is_pulling() || is_round(call))
     }
 
     pub(super) fn has_overdue(&self) -> bool {
@@ -517,6 +417,6 @@ impl Calls {
 
     /// Whether a first round with a seed, or a pull, is open and may still discover members.
     pub(super) fn is_searching(&self) -> bool {
-        self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull(_)))
+        self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull))
     }
 }

@@ -1,23 +1,20 @@
-//! Decides how much a gossiper asks for at a time, and how long it waits for an answer.
+//! Decides how long a gossiper waits for an answer, and when its link has room for the next one.
 
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::MAX_WINDOW;
 
 #[derive(Debug)]
 pub(super) struct Congestion {
     pace: Pace,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
-    /// How many datagrams the answers to a host's pulls may have together.
-    window: u8,
     /// The time at which the host's link has carried all answers so far, at its configured speed.
     busy_until: u64,
 }
 
 impl Congestion {
     pub(super) const fn new(pace: Pace) -> Self {
-        Congestion { pace, trip: None, window: 2, busy_until: 0 }
+        Congestion { pace, trip: None, busy_until: 0 }
     }
 
     /// The time that a round trip may take, if one to that peer may take `peer_ms`.
@@ -34,37 +31,13 @@ impl Congestion {
         usual_ms.unwrap_or(self.pace.retry_ms()).max(2 * peer_ms) + own_ms
     }
 
-    /// The time by which one datagram may overtake another.
-    pub(super) fn jitter_ms(&self) -> u64 {
-        self.trip.map_or(0, |(_, deviation)| 4 * deviation / 8) + 2
-    }
-
     pub(super) fn on_trip(&mut self, ms: u64) {
         let trip = 8 * ms;
         let (mean, deviation) = self.trip.unwrap_or((trip, trip / 4));
         self.trip = Some(((7 * mean + trip) / 8, (3 * deviation + mean.abs_diff(trip)) / 4));
     }
 
-    /// The window, but no more datagrams than the host's link carries in an interval.
-    pub(super) fn window(&self) -> u8 {
-        let datagram_ms = transfer_ms(self.pace.budget, self.pace.bytes_per_second);
-        let most = self.pace.interval_ms.checked_div(datagram_ms).unwrap_or(u64::MAX);
-        most.clamp(1, self.window.into()) as u8
-    }
-
-    pub(super) fn widen(&mut self) {
-        self.window = MAX_WINDOW.min(self.window + 1);
-    }
-
-    pub(super) fn narrow(&mut self) {
-        self.window = 1.max(self.window - 1);
-    }
-
-    pub(super) const fn halve(&mut self) {
-        self.window = self.window.div_ceil(2);
-    }
-
-    /// Counts an answer towards the part of the host's link that is left for answers.
+    /// Counts an answer or a packet towards the part of the host's link that is left for answers.
     pub(super) fn on_received(&mut self, len: usize, now: u64) {
         let ms = transfer_ms(len, self.pace.bytes_per_second) * LINK_PARTS / (LINK_PARTS - 1);
         self.busy_until = self.busy_until.max(now) + ms;

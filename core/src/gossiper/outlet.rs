@@ -1,7 +1,7 @@
 //! The queue of datagrams that the program has yet to send, and the limit on the sending rate.
 //!
 //! Near the limit, the gossiper first stops sending changes that no peer has asked for. Then its
-//! answers shrink to one datagram, and then to a sign of life. Its own requests are delayed.
+//! answers shrink to a sign of life, and its own requests are delayed. Channels get what is left.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -44,8 +44,10 @@ impl Outlet {
         self.burst.saturating_sub(self.queued_bytes + (self.debt / 1000) as usize)
     }
 
-    pub(super) const fn spare_datagrams(&self) -> usize {
-        self.spare_bytes() / self.budget
+    /// The time until a channel may add a packet. Channels leave half of a burst to the others.
+    pub(super) fn channel_wait_ms(&self) -> u64 {
+        let level = self.debt + self.queued_bytes as u64 * 1000;
+        level.saturating_sub(self.burst as u64 * 500).div_ceil(self.bytes_per_second.max(1))
     }
 
     pub(super) const fn has_room_for_answer(&self) -> bool {

@@ -93,9 +93,10 @@ impl Problem<'_> {
 }
 
 /// Warns if the last message had an update beyond a limit, or has told of a write from the future.
-/// `refusals` is the count of such writes before that message.
-pub(super) fn report_refused_updates(host: &mut Host, refusals: u64) {
-    if let Some(excess) = host.reconciler.take_excess() {
+/// `refusals` is the count of such writes before that message. Returns whether there was either.
+pub(super) fn report_refused_updates(host: &mut Host, refusals: u64) -> bool {
+    let excess = host.reconciler.take_excess();
+    if let Some(excess) = &excess {
         host.warn(excess.limit.name(), excess.to_string());
     }
     if host.shared_refusals() > refusals
@@ -103,4 +104,5 @@ pub(super) fn report_refused_updates(host: &mut Host, refusals: u64) {
     {
         host.warn("refusal", refusal.to_string());
     }
+    excess.is_some() || host.shared_refusals() > refusals
 }

@@ -16,7 +16,6 @@ use crate::stream::pusher::{Mark, put_outbox, put_own};
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
-use crate::wire::part::Part;
 use crate::wire::short::ShortId;
 
 /// The rate limit for pushes, in full datagrams per gossip interval. A push counts once, however
@@ -57,14 +56,14 @@ impl Pushes {
         self.has_news(data).then_some(self.due)
     }
 
-    /// Builds the next push, if one is due. A host that `is_behind` sends no incomplete push,
-    /// because that makes its receivers start rounds with it.
+    /// Builds the next push, if one is due. An incomplete push makes its receivers start rounds. So
+    /// the host sends none for the changes of others while it `is_loading_from` one of them.
     pub(super) fn next(
         &mut self,
         data: &mut Data,
         pace: &Pace,
         now: u64,
-        is_behind: bool,
+        is_loading_from: impl Fn(ShortId) -> bool,
     ) -> Option<News> {
         if self.due(data)? > now {
             return None;
@@ -75,7 +74,10 @@ impl Pushes {
         let mut from = mem::replace(&mut self.sent, end);
         let has_stopped = || card_of(view, view.own()).is_some_and(|card| card.is_stopped);
         let is_departure = from.own != end.own && (!view.own().is_running() || has_stopped());
-        let mut sources = outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
+        let sources = || outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
+        let has_own_writes = from.own != end.own || sources().any(|it| it == view.own_short());
+        let is_loading = !has_own_writes && sources().any(is_loading_from);
+        let mut sources = sources();
         let source =
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
 
@@ -105,11 +107,10 @@ impl Pushes {
         if from != end {
             out.more(More { left: 1, from: None });
         }
-        if out.len() == start || from != end && is_behind {
+        if out.len() == start || from != end && is_loading {
             return None;
         }
-        let part = (from != end).then_some(Part::All);
-        Extensions { ages: Ages::of(ages), part, ..Extensions::default() }.put(&mut out);
+        Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
         data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
         let len = if from == end { out.len() } else { pace.budget } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);

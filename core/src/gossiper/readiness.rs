@@ -8,7 +8,6 @@ use crate::gossiper::config::Pace;
 use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
-use crate::wire::part::{Part, Slice};
 
 /// The intervals that a host waits before it takes its cluster to be new.
 const QUIET_INTERVALS: u64 = 3;
@@ -21,25 +20,14 @@ pub(super) struct Readiness {
     ready_peer_until: u64,
     /// The last time at which this host or a peer was `Starting`.
     starting_at: u64,
-    /// The widths of the short ids that are left to compare. 0 means that the host has caught up.
-    maps_left: u64,
-    keys_left: u64,
-    /// The same for rounds of the whole state. Their ranges overlap with those of the parts.
-    whole_left: u64,
+    /// The width of the short ids that is left to compare. A complete round leaves none.
+    left: u64,
 }
 
 impl Readiness {
     pub(super) const fn new(pace: Pace) -> Self {
-        let all = Slice::WIDEST.width();
-        Readiness {
-            pace,
-            stage: Stage::Starting,
-            ready_peer_until: 0,
-            starting_at: 0,
-            maps_left: all,
-            keys_left: all,
-            whole_left: all,
-        }
+        let stage = Stage::Starting;
+        Readiness { pace, stage, ready_peer_until: 0, starting_at: 0, left: u64::MAX }
     }
 
     pub(super) const fn stage(&self) -> Stage {
@@ -59,50 +47,37 @@ impl Readiness {
         }
     }
 
-    /// Whether it counts to catch up with the sender of an answer.
-    fn is_source(&self, answer: &Message<'_>, now: u64) -> bool {
-        Extensions::stage(answer) == Stage::Ready || self.ready_peer_until <= now
+    /// Whether it counts to catch up with a peer that is at `stage`.
+    fn is_source(&self, stage: Stage, now: u64) -> bool {
+        stage == Stage::Ready || self.ready_peer_until <= now
     }
 
     /// Whether the host should go on pulling from a ready peer.
     pub(super) fn is_loading(&self, now: u64) -> bool {
-        self.stage != Stage::Ready && now < self.ready_peer_until && !self.has_compared_all()
+        self.stage != Stage::Ready && now < self.ready_peer_until && self.left > 0
     }
 
-    const fn has_compared_all(&self) -> bool {
-        self.whole_left == 0 || self.maps_left == 0 && self.keys_left == 0
+    /// Records that a round has brought all that a peer had. The peer was at `stage` then.
+    pub(super) fn on_complete_round(&mut self, stage: Stage, now: u64) {
+        if self.is_source(stage, now) {
+            self.left = 0;
+        }
     }
 
-    /// Reads the SynAck to a call. The host has applied all its updates. `own` is the section
-    /// `part` that this host has for the same round.
-    pub(super) fn on_answer(&mut self, answer: &Message<'_>, own: Option<Part>, now: u64) {
-        if !self.is_source(answer, now) {
+    /// Reads the SynAck to a call. The host has applied all its updates.
+    pub(super) fn on_answer(&mut self, answer: &Message<'_>, now: u64) {
+        let stage = Extensions::stage(answer);
+        if answer.more.is_some() {
             return;
         }
-        let settled = settled_by(answer);
-        match Extensions::part(answer) {
-            None | Some(Part::All) => self.whole_left = self.whole_left.saturating_sub(settled),
-            theirs @ Some(Part::Maps { .. }) => {
-                self.maps_left = self.maps_left.saturating_sub(settled);
-                if theirs == own {
-                    self.keys_left = 0;
-                }
+        match Extensions::swept(answer) {
+            None if has_compared_all(answer) => self.on_complete_round(stage, now),
+            // A busy peer without channels may differ too much for any one round. The host then
+            // compares range by range. These ranges can repeat, so each counts half.
+            Some(swept) if Extensions::channels(answer).is_none() && self.is_source(stage, now) => {
+                self.left = self.left.saturating_sub(swept.next.wrapping_sub(swept.first) / 2);
             }
-            Some(Part::Keys(_)) => {}
-        }
-    }
-
-    /// Records that the host starts to compare all shared keys anew.
-    pub(super) const fn on_first_slice(&mut self) {
-        if self.keys_left > 0 {
-            self.keys_left = Slice::WIDEST.width();
-        }
-    }
-
-    /// Records that `answer` has brought all shared keys in a slice of this width.
-    pub(super) fn on_slice(&mut self, answer: &Message<'_>, width: u64, now: u64) {
-        if self.is_source(answer, now) {
-            self.keys_left = self.keys_left.saturating_sub(width);
+            _ => {}
         }
     }
 
@@ -116,7 +91,7 @@ impl Readiness {
         now: u64,
     ) {
         // `has_maps` visits all members, so it is asked last.
-        let has_caught_up = || self.has_compared_all() && has_maps();
+        let has_caught_up = || self.left == 0 && has_maps();
         let has_ready_peer = now < self.ready_peer_until;
         let is_quiet = self.starting_at + QUIET_INTERVALS * self.pace.interval_ms <= now;
         self.stage = if self.stage == Stage::Ready || has_ready_peer && has_caught_up() {
@@ -132,20 +107,11 @@ impl Readiness {
     }
 }
 
-/// The width of the short ids in which a SynAck has all that its receiver lacked.
-fn settled_by(answer: &Message<'_>) -> u64 {
-    if answer.more.is_some() {
-        return 0;
-    }
-    // A busy cluster may differ too much for any sketch, and is then compared range by range. These
-    // ranges can repeat, so each counts half.
-    if let Some(swept) = Extensions::swept(answer) {
-        return swept.next.wrapping_sub(swept.first) / 2;
-    }
-    let is_complete = match Extensions::call(answer) {
+/// Whether the sender of a SynAck has found all differences between the two hosts.
+fn has_compared_all(answer: &Message<'_>) -> bool {
+    match Extensions::call(answer) {
         Some(CallSection::Answer { lacks, .. }) => lacks.is_some_and(|count| count < u16::MAX),
         // A host without a gossiper sends its own summary if it could not decode ours.
         _ => answer.sketch.is_none() && answer.digest.is_none(),
-    };
-    if is_complete { u64::MAX } else { 0 }
+    }
 }

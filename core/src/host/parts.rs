@@ -200,8 +200,9 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
         only_own_writes: visitors::is_visiting(view),
         oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
         // Shared keys go first, unless the peer refuses this host's shared writes. The refused
-        // writes would then fill every message.
-        shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id()),
+        // writes would then fill every message. A gossiper that is not ready needs the members.
+        shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id())
+            && Extensions::stage(message) == Stage::Ready,
         cutoff: applied.facts.backlog().map(|(age_us, own_version)| Cutoff { age_us, own_version }),
     }
 }
@@ -211,7 +212,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
         scope: if terms.policy.allows_scope { view.own_scope.as_ref() } else { None },
         call: terms.call,
-        part: terms.part,
+        channels: terms.channels,
         stage: terms.stage,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
@@ -228,8 +229,7 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
         out.rates = opening.rates;
     }
     if !visitors::has_prefix(view.id()) {
-        let sends_keys = !terms.stream.is_pull && terms.is_whole();
-        out.ledger = sections::for_syn(view.shared(), sends_keys, opening.plan.seed);
+        out.ledger = sections::for_syn(view.shared(), !terms.stream.is_pull, opening.plan.seed);
     }
     out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
@@ -251,7 +251,7 @@ pub(super) fn extend_answer<'a>(
         answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
             answer.lacks = found.missing.iter().filter_map(Lack::of).collect();
-            out.unheard = Unheard::among(view, &found.missing);
+            out.unheard = Unheard::among(view, &found.missing, terms.budget);
         }
         if is_syn {
             out.features = terms.stream.offer.agree(answer.features);
@@ -267,8 +267,8 @@ pub(super) fn extend_answer<'a>(
     }
     // The gossipers that send one of these sections also read the section `failed`.
     let takes_verdicts =
-        Extensions::part(message).is_some() || Extensions::stage(message) != Stage::Ready;
-    if takes_verdicts || Extensions::call(message).is_some() {
+        Extensions::channels(message).is_some() || Extensions::stage(message) != Stage::Ready;
+    if !terms.policy.has_session && (takes_verdicts || Extensions::call(message).is_some()) {
         let count = found.missing.len();
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);
         answer.cx.may_lack_more |= found.missing.len() < count;
@@ -284,7 +284,7 @@ pub(super) fn extend_answer<'a>(
     }
     let has_lines = found.missing.iter().any(|missing| missing.label.is_some());
     out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
-    answer.has_all_shared = is_syn && terms.is_whole() && found.lacks_no_shared_key();
+    answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {
         return out;
     }
@@ -296,7 +296,7 @@ pub(super) fn extend_answer<'a>(
     if is_syn && !visitors::has_prefix(message.sender.id) {
         // A visitor (a host that never joins the cluster) sends only its own writes. There,
         // `missing` is not all that the peer lacks.
-        let is_all = found.is_complete() && terms.is_whole() && !visitors::is_visiting(view);
+        let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
         out.ledger =
             sections::for_answer(view.shared(), message, lacked, terms.budget, applied.cx.seed);

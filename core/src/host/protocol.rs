@@ -25,8 +25,6 @@ use crate::error::Error;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::{Host, parts};
 use crate::round;
-use crate::round::Plan;
-use crate::round::describe::Request;
 use crate::round::pinning;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::state::view::View;
@@ -106,15 +104,6 @@ impl Host {
 
     pub(crate) fn build_syn(&mut self, terms: &Terms) -> Vec<u8> {
         let opening = self.begin(terms);
-        if terms.is_for_maps() {
-            return self.view().without_keys().syn(&opening, terms);
-        }
-        self.view().syn(&opening, terms)
-    }
-
-    pub(crate) fn build_syn_with(&mut self, request: Request, terms: &Terms) -> Vec<u8> {
-        let plan = Plan::of(request, self.data.state.rng.u64(..));
-        let opening = self.opening(plan, terms);
         self.view().syn(&opening, terms)
     }
 
@@ -197,11 +186,8 @@ impl View {
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
         let grant = parts::grant(self, message, &applied, terms);
-        let narrowed = match grant.scope.clone() {
-            Some(scope) => Some(Box::new(self.narrowed(scope, round::needs_sketch(message)))),
-            None if terms.is_for_maps() => Some(Box::new(self.without_keys())),
-            None => None,
-        };
+        let narrow = |scope| Box::new(self.narrowed(scope, round::needs_sketch(message)));
+        let narrowed = grant.scope.clone().map(narrow);
         let view = narrowed.as_deref().unwrap_or(self);
         let mut answer =
             Answer { cx: applied.cx, is_for_follower: terms.is_read_only(), ..Answer::default() };

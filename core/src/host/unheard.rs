@@ -19,10 +19,12 @@ const BUDGET_PER_MEMBER: usize = 100;
 pub(crate) struct Unheard(Vec<ShortId>);
 
 impl Unheard {
-    /// Lists the unheard members among the owners of the maps that the peer lacks.
-    pub(crate) fn among(view: &View, missing: &[Missing<'_>]) -> Vec<ShortId> {
+    /// Lists the unheard members among the owners of the maps that the peer lacks. They fill
+    /// at most a quarter of the `budget`.
+    pub(crate) fn among(view: &View, missing: &[Missing<'_>], budget: usize) -> Vec<ShortId> {
+        let max = MAX_UNHEARD.min(budget / (4 * size_of::<ShortId>()));
         let unheard = missing.iter().filter(|missing| view.is_unheard(&missing.copy));
-        unheard.map(|missing| missing.short).take(MAX_UNHEARD).collect()
+        unheard.map(|missing| missing.short).take(max).collect()
     }
 
     /// Lists the unheard members that are new to the peer, for an answer in a datagram. Members

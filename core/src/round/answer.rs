@@ -96,13 +96,9 @@ fn note_findings(
     cx.budget = terms.full_budget;
     cx.own = summary.own;
     cx.again = cx.is_news && message.more.is_some();
-    // A slice says nothing about the next round of the whole state.
-    if terms.slice().is_some() {
-        return;
-    }
     cx.differences = differences(message, summary);
-    cx.is_complete_syn =
-        message.kind == Kind::Syn && summary.coverage == Coverage::Complete && terms.is_whole();
+    cx.is_complete_syn = message.kind == Kind::Syn && summary.coverage == Coverage::Complete;
+    cx.is_partial = !matches!(summary.coverage, Coverage::Nothing | Coverage::Complete);
     if terms.policy.sweeps {
         let found = Found {
             coverage: summary.coverage,

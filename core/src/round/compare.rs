@@ -22,7 +22,6 @@ use crate::wire::bounds::{EVICTED, MAX_GENERATION};
 use crate::wire::digest::{Digest, DigestLine, Range};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
 use crate::wire::message::{Kind, Message};
-use crate::wire::part::Slice;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::Sketch;
 use crate::wire::swept::Swept;
@@ -108,14 +107,6 @@ impl<'a> Missing<'a> {
         Missing::new(None, short, Held::Key(key), Payload::Updates(0), partial)
     }
 
-    /// Returns the updates that one line of a want asks for, if the host can send any.
-    pub(crate) fn wanted(view: &'a View, WantLine { short, from }: WantLine) -> Option<Self> {
-        match view.held(short)? {
-            Held::Map(copy) => Missing::after(view, short, copy, from),
-            Held::Key(key) => (key.gossiped_version() > 0).then(|| Missing::key(short, key, None)),
-        }
-    }
-
     /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
     pub(crate) fn after<'v>(
         view: impl Into<Option<&'v View>>,
@@ -155,14 +146,8 @@ struct Comparer<'a, 'm> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Compares the copies in `view` with the digest, sketch or want in `message`. With a `slice`,
-    /// it compares only the shared keys in that.
-    pub(crate) fn new(
-        view: &'a View,
-        message: &Message<'_>,
-        sample: Sample,
-        slice: Option<Slice>,
-    ) -> Self {
+    /// Compares the copies in `view` with the digest, sketch or want in `message`.
+    pub(crate) fn new(view: &'a View, message: &Message<'_>, sample: Sample) -> Self {
         let mut comparer = Comparer {
             view,
             peer: message.sender.short,
@@ -172,11 +157,7 @@ impl<'a> Comparison<'a> {
             range: message.digest.map_or(Range::COMPLETE, |digest| digest.range),
             found: Comparison::default(),
         };
-        if let Some(slice) = slice
-            && message.kind == Kind::Syn
-        {
-            comparer.slice(message, slice, sample);
-        } else if let Some(digest) = message.digest {
+        if let Some(digest) = message.digest {
             comparer.digest(digest, sample, sample.is_sweep(message, &digest));
         } else if let Some(sketch) = message.sketch {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
@@ -307,6 +288,12 @@ impl<'a> Comparer<'a, '_> {
             }
             compare(short, Some(copy), line);
         }
+        for (short, copy) in sample.later_maps(view, part, range) {
+            while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
+                compare(line.short, view.held(line.short), Some(line));
+            }
+            compare(short, Some(Held::Map(copy)), lines.next_if(|line| line.short == short));
+        }
         lines.for_each(|line| compare(line.short, view.held(line.short), Some(line)));
         // The wants can be out of order, because the range of a digest can wrap around.
         self.found.wants.sort_by_key(|wanted| wanted.line.short);
@@ -365,29 +352,6 @@ impl<'a> Comparer<'a, '_> {
             self.found.summary.coverage =
                 Coverage::PartialSketch { undecoded: peeled.undecoded.max(1) };
         }
-    }
-
-    /// Compares the shared keys in a slice with the peer's digest or sketch of them.
-    fn slice(&mut self, message: &Message<'_>, slice: Slice, sample: Sample) {
-        let view = self.view;
-        if let Some(digest) = message.digest {
-            self.digest(digest, sample, true);
-        } else if let Some(theirs) = message.sketch
-            && let Some((sketches, mine)) = view.slice_sketch(slice, theirs.size())
-        {
-            let peeled = peel(&sketches.salt, difference(theirs.cells(), &mine));
-            for by in peeled.differences {
-                let key = view.held(by.short);
-                if let Ok(reached) = add_difference(key, by) {
-                    self.participant(by.short, key, reached);
-                }
-            }
-            let next = if peeled.is_complete { slice.end } else { slice.first };
-            self.found.summary.swept = Some(Swept { first: slice.first, next });
-        }
-        self.found.missing.retain(|missing| missing.copy.is_key());
-        self.found.wants.retain(|wanted| !wanted.is_map);
-        self.found.summary.coverage = Coverage::PartialDigest;
     }
 
     /// Finds the updates that the peer requests.

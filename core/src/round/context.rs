@@ -36,6 +36,8 @@ pub(crate) struct Context {
     pub(crate) differences: Option<usize>,
     /// Whether the message starts a round (a Syn), and revealed all differences between the hosts.
     pub(crate) is_complete_syn: bool,
+    /// Whether the message has a digest or a sketch, but that has not revealed all differences.
+    pub(crate) is_partial: bool,
     /// Whether the peer may lack further updates than those that the answer selects from.
     pub(crate) may_lack_more: bool,
     /// Whether to start another round immediately.

@@ -20,9 +20,8 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
-use crate::wire::part::Slice;
 use crate::wire::short::ShortId;
-use crate::wire::sketch::{CELL_LEN, Cell, MAX_CELLS};
+use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
 
 /// A digest of up to this many bytes is preferred even to a smaller sketch, because decoding a
@@ -88,10 +87,7 @@ pub(crate) fn describe(
     {
         twin = Some((short, copy));
     }
-    // Slices come in large numbers, right after a round that has had this section.
-    if terms.slice().is_none() {
-        out.heard(|out, space| heard(view, twin, rng, out, space));
-    }
+    out.heard(|out, space| heard(view, twin, rng, out, space));
     put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
     {
@@ -136,8 +132,6 @@ pub(crate) enum Request {
     Rest(ShortId),
     /// A digest in a datagram: of all copies if they fit, or else of those from this short id on.
     Sweep(ShortId),
-    /// A sketch of the shared keys in a slice. With 0 cells, a digest of as much of it as fits.
-    Slice { slice: Slice, cells: usize },
     /// A want for these participants.
     Want(Vec<Wanted>),
 }
@@ -206,14 +200,6 @@ impl Request {
                 .unwrap_or_else(|| digest(rng, usize::MAX)),
             Request::Digest(max_len) => digest(rng, *max_len),
             Request::Rest(from) => digest_from(*from),
-            Request::Slice { slice, cells } => {
-                if let Some((_, cells)) = view.slice_sketch(*slice, *cells)
-                    && let Some(sketch) = sketch_of(view, &cells, slice.range(), space)
-                {
-                    return Some(sketch);
-                }
-                digest_of(view, slice.range(), space).0
-            }
             Request::Sweep(first) => {
                 complete_digest(view, space).unwrap_or_else(|| partial_digest(view, *first, space))
             }
@@ -238,12 +224,8 @@ fn sketch(
     if view.env.config.digests == Digests::Plain {
         return None;
     }
-    sketch_of(view, &view.sketch(size)?.1, Range::COMPLETE, space)
-}
-
-/// Encodes a sketch, and the progress of the incomplete copies in its range, if they fit.
-fn sketch_of(view: &View, cells: &[Cell], range: Range, space: usize) -> Option<RequestSections> {
-    let mut unfinished = view.summary.unfinished.range(range.first..=range.last);
+    let (_, cells) = view.sketch(size)?;
+    let mut unfinished = view.summary.unfinished.iter();
     let mut lines = RequestSections::new(RequestKind::Sketch, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
     let fits =

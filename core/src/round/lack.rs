@@ -1,5 +1,8 @@
 //! The updates that a peer lacks. If it still lacks one after a complete round, it has refused it.
 
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::wire::bounds::EVICTED;
@@ -41,5 +44,52 @@ impl Lack {
         };
         let subject = (*short, if is_shared { to } else { copy.generation });
         Some(Lack { subject, from, to, is_shared })
+    }
+}
+
+/// What a peer has lacked in one round on a stream.
+#[derive(Debug, Default)]
+pub struct Lacks {
+    /// The highest version of a shared key at the first message.
+    newest: Option<u64>,
+    /// Of the shared writes after `newest`, only the first is listed.
+    listed: Vec<Lack>,
+    has_later_write: bool,
+}
+
+impl Lacks {
+    /// Adds what the peer lacks according to one message. `newest` is the highest version of a
+    /// shared key. Of the shared writes made during the round, this keeps only the first, so that a
+    /// busy writer cannot grow the list without end.
+    pub fn add(&mut self, lacks: Vec<Lack>, newest: u64) {
+        let newest = *self.newest.get_or_insert(newest);
+        for lack in lacks {
+            let is_later_write = lack.is_shared && lack.to > newest;
+            if is_later_write && self.has_later_write {
+                continue;
+            }
+            self.has_later_write |= is_later_write;
+            self.listed.push(lack);
+        }
+    }
+
+    /// All that was added and kept.
+    pub fn listed(&self) -> &[Lack] {
+        &self.listed
+    }
+
+    /// Returns the subjects that this round has offered, and that the peer still lacks in `next`.
+    pub fn refused(&self, next: &Lacks) -> Vec<ShortId> {
+        // A round offers at least what the host had when it first found the subject lacking.
+        let lacks = next.listed.iter().rev().map(|lack| (lack.subject, (lack.from, None)));
+        // `collect` keeps the last entry of a subject, which is the first one in the round.
+        let mut lacked: BTreeMap<_, (u64, Option<u64>)> = lacks.collect();
+        for lack in &self.listed {
+            if let Some((_, offered)) = lacked.get_mut(&lack.subject) {
+                offered.get_or_insert(lack.to);
+            }
+        }
+        let refused = lacked.into_iter().filter(|(_, (held, offered))| Some(*held) < *offered);
+        refused.map(|((short, _), _)| short).collect()
     }
 }

@@ -15,7 +15,7 @@ use crate::wire::short::keyed_hash;
 
 /// With [`pad_datagrams`](crate::Config::pad_datagrams), an answer is at most this many times as
 /// long as the message that it answers.
-const MAX_AMPLIFICATION: usize = 3;
+pub(crate) const MAX_AMPLIFICATION: usize = 3;
 
 /// The maximum size of a datagram, in bytes. A larger budget implies another transport, such as a
 /// message queue, which is assumed to deliver answers to the real sender. Amplification is not
@@ -77,7 +77,7 @@ impl Terms {
         let opened = if self.is_sealed {
             let secret = config.secrets.iter().find(|secret| secret.has_sealed(bytes));
             Cow::Owned(secret.ok_or(Error::UnknownSecret)?.open(bytes)?)
-        } else if config.secrets.is_empty() || config.accept_unsealed {
+        } else if config.secrets.is_empty() || config.accept_unsealed || self.policy.seals_packets {
             Cow::Borrowed(bytes)
         } else {
             return Err(Error::Unsealed);
@@ -93,7 +93,7 @@ impl Terms {
 
 /// Derives the nonce of a sealed message from `seed`. The nonce is sent in the clear, so the seed
 /// is hashed to keep it private.
-fn nonce(seed: u64) -> [u8; 12] {
+pub(crate) fn nonce(seed: u64) -> [u8; 12] {
     let [a, b] = [0, 1].map(|half| keyed_hash(seed, half, b"").to_be_bytes());
     core::array::from_fn(|at| if at < 8 { a[at] } else { b[at - 8] })
 }

@@ -23,6 +23,8 @@ pub(crate) struct Policy {
     pub(crate) controls_flow: bool,
     /// The sender's address can be forged, so the option `pad_datagrams` applies.
     pub(crate) limits_amplification: bool,
+    /// The transport seals its packets, so the messages in them are not sealed again.
+    pub(crate) seals_packets: bool,
 }
 
 impl Policy {
@@ -36,6 +38,7 @@ impl Policy {
         pins: true,
         controls_flow: true,
         limits_amplification: true,
+        seals_packets: false,
     };
 
     pub(super) const STREAM: Policy = Policy {
@@ -48,5 +51,10 @@ impl Policy {
         pins: false,
         controls_flow: false,
         limits_amplification: false,
+        seals_packets: false,
     };
+
+    /// A stream on a gossiper's channel. Its messages can be smaller than a value.
+    pub(super) const CHANNEL: Policy =
+        Policy { allows_scope: false, pins: true, seals_packets: true, ..Policy::STREAM };
 }

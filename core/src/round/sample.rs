@@ -3,6 +3,7 @@
 
 use fastrand::Rng;
 
+use crate::maps::copy::Replica;
 use crate::round::policy::Policy;
 use crate::state::view::View;
 use crate::wire::digest::{Digest, Range};
@@ -20,13 +21,16 @@ pub(crate) struct Sample {
     max_copies: usize,
     seed: u64,
     policy: Policy,
+    /// Whether the peer gets the participants' maps before the shared keys.
+    maps_first: bool,
 }
 
 impl Sample {
     /// Creates a sample for an answer of at most `budget` bytes. `seed` determines which copies are
     /// chosen.
-    pub(crate) fn new(budget: usize, policy: Policy, seed: u64) -> Self {
-        Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, policy }
+    pub(crate) fn new(budget: usize, policy: Policy, maps_first: bool, seed: u64) -> Self {
+        let max_copies = (budget / MIN_PARTICIPANT_DELTA_LEN).max(1);
+        Sample { max_copies, seed, policy, maps_first }
     }
 
     /// Whether a message can start or continue a [sweep](super::sweep): a pass over all copies.
@@ -60,6 +64,18 @@ impl Sample {
         let first = if range.contains(first) { first } else { range.first };
         let end = view.in_range(Range { first, ..range }).nth(max_copies);
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
+    }
+
+    /// If maps go first on a stream, returns up to `max_copies` of those after the compared `part`.
+    pub(super) fn later_maps<'a>(
+        &self,
+        view: &'a View,
+        part: Range,
+        range: Range,
+    ) -> impl Iterator<Item = (ShortId, &'a Replica)> + use<'a> {
+        let has_rest = self.maps_first && self.policy.resumes && part.last != range.last;
+        let rest = Range { first: part.last.wrapping_add(1), ..range };
+        view.participants_in(rest).take(if has_rest { self.max_copies } else { 0 })
     }
 
     /// Returns up to `max_copies` of the copies that missed a compaction or have a partial update.

@@ -33,8 +33,6 @@ pub(crate) struct Omitted {
     pub(crate) largest: usize,
     /// In a datagram, the lowest `Order::rank` of the omitted updates that need no fragments.
     pub(crate) rank: Option<u64>,
-    /// In a datagram, the lowest rank of the updates of which it has nothing, not even a fragment.
-    pub(crate) untouched_rank: Option<u64>,
 }
 
 /// The space for the delta in a message.
@@ -51,7 +49,7 @@ pub(crate) struct DeltaBudget {
 pub(crate) struct Order {
     pub(crate) ordering: Ordering,
     /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
-    /// all participants with more missing updates.
+    /// all participants with more missing updates. If not, the maps go first.
     pub(crate) shared_first: bool,
     /// In a [sweep](super::sweep) over all ids, shared keys go in short id order from this id on.
     pub(crate) start: Option<ShortId>,
@@ -59,19 +57,27 @@ pub(crate) struct Order {
 
 impl Order {
     fn is_first(&self, missing: &Missing<'_>) -> bool {
-        self.shared_first && missing.copy.is_key()
+        self.shared_first == missing.copy.is_key()
     }
 
     /// Updates with a lower rank go into a datagram first.
     fn rank(&self, missing: &Missing<'_>) -> u64 {
         let of_key = self.start.map_or(0, |start| missing.short.wrapping_sub(start));
-        if self.is_first(missing) { of_key } else { u64::MAX }
+        match (self.is_first(missing), missing.copy.is_key()) {
+            (false, _) => u64::MAX,
+            (true, false) => 0,
+            (true, true) => of_key,
+        }
     }
 }
 
 /// The maximum number of updates in 256 KiB on a stream. Together with the size limit, it bounds
 /// how long the receiving host is locked.
 const MAX_STREAM_UPDATES: usize = 4096;
+
+/// If a peer on a stream has this many bytes of an update, it gets only the rest, even if the whole
+/// update would fit. That costs a further message.
+const MIN_CONTINUED_LEN: u64 = 8 << 10;
 
 /// Writes the delta section with as many updates as fit. Returns a summary of the omitted ones.
 /// `progress` is `None` for a datagram.
@@ -152,10 +158,6 @@ fn datagram(
     for (missing, fit) in missing.iter().zip(fits) {
         if fit != Fit::All {
             omitted.add(missing);
-            if !missing.is_put.get() {
-                let lowest = omitted.untouched_rank.unwrap_or(u64::MAX);
-                omitted.untouched_rank = Some(order.rank(missing).min(lowest));
-            }
             let next = missing.next_len();
             if next > max_delta {
                 omitted.largest = omitted.largest.max(next);
@@ -212,12 +214,13 @@ fn in_sequence<'m, 'a: 'm>(
     let (start, mut omitted) = (out.len(), Omitted::default());
     for missing in missing {
         if omitted.truncated.is_none() {
-            let fit = missing.put(out, &mut free);
-            if fit == Fit::All {
+            let has_much = missing.partial.is_some_and(|(_, len)| len >= MIN_CONTINUED_LEN);
+            let is_continued = has_much && missing.has_partial();
+            if !is_continued && missing.put(out, &mut free) == Fit::All {
                 continue;
             }
             if out.len() == start {
-                // The first update alone is larger than a message.
+                // The first update alone is larger than a message, or the peer has its start.
                 missing.put_next_fragment(out, free.bytes);
             }
             omitted.truncated = Some(missing.short);

@@ -101,7 +101,7 @@ impl Sizing {
         };
         let has_pushes = terms.stream.pushes == Pushes::Agreed;
         let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
-        Request::Sketch { cells: cells as usize, digest_factor: 1 }
+        Request::Sketch { cells: terms.stream.min_cells.max(cells as usize), digest_factor: 1 }
     }
 }
 

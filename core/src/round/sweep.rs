@@ -193,7 +193,7 @@ pub(super) struct Found {
 }
 
 /// The cells of the largest sketch that fits into a Syn. It is 0 if the host uses no sketches.
-pub(crate) fn largest_sketch(view: &View, budget: usize) -> usize {
+fn largest_sketch(view: &View, budget: usize) -> usize {
     let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
     match view.env.config.digests {
         Digests::Plain => 0,

@@ -10,10 +10,9 @@ use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, Channels, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::part::{Part, Slice};
 use crate::wire::push::{Features, Push};
 use crate::wire::short::ShortId;
 
@@ -37,8 +36,8 @@ pub struct Terms {
     pub(crate) stream: StreamTerms,
     /// The section `call` to send, if any. It lets a `Gossiper` match an answer with its request.
     pub(crate) call: Option<CallSection>,
-    /// The section `part` to send, if any. The round compares only that part of the state.
-    pub(crate) part: Option<Part>,
+    /// The section `channels` to send, if any.
+    pub(crate) channels: Option<Channels>,
     /// The section `stage` to send.
     pub(crate) stage: Stage,
 }
@@ -56,6 +55,8 @@ pub struct StreamTerms {
     pub(crate) message_bytes: (usize, usize),
     /// The bytes in a message for maps with perishable updates, which carry programs' broadcasts.
     pub(crate) perishable_bytes: usize,
+    /// The least size of the sketch in a Syn.
+    pub(crate) min_cells: usize,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.
@@ -80,6 +81,7 @@ impl StreamTerms {
         offer: Features { accepts_pushes: false, gives_receipts: false, is_read_only: false },
         message_bytes: (0, 0),
         perishable_bytes: usize::MAX,
+        min_cells: 0,
         asked: None,
         progress: None,
         is_pull: false,
@@ -137,6 +139,11 @@ impl View {
         self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Policy::STREAM, terms)
     }
 
+    /// Returns the terms for a message on the stream of a gossiper's channel.
+    pub(crate) fn channel_terms(&self, terms: StreamTerms) -> Terms {
+        Terms { policy: Policy::CHANNEL, is_sealed: false, ..self.stream_terms(terms) }
+    }
+
     fn terms(
         &self,
         budget: usize,
@@ -155,7 +162,7 @@ impl View {
             policy,
             stream,
             call: None,
-            part: None,
+            channels: None,
             stage: Stage::Ready,
         }
     }
@@ -191,19 +198,6 @@ impl Terms {
     /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).
     pub fn is_read_only(&self) -> bool {
         self.stream.is_read_only
-    }
-
-    /// Whether the round covers the whole state. Only then can it prove what a host lacks.
-    pub(crate) const fn is_whole(&self) -> bool {
-        matches!(self.part, None | Some(Part::All))
-    }
-
-    pub(crate) const fn is_for_maps(&self) -> bool {
-        matches!(self.part, Some(Part::Maps { .. }))
-    }
-
-    pub(crate) const fn slice(&self) -> Option<Slice> {
-        if let Some(Part::Keys(slice)) = self.part { Some(slice) } else { None }
     }
 
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.

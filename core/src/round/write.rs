@@ -97,8 +97,7 @@ pub(super) fn write(
     let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);
     Label::attach(extensions, missing.iter().filter_map(Missing::sent_label));
     let has_updates = out.len() > start;
-    let rank = if terms.slice().is_some() { omitted.untouched_rank } else { omitted.rank };
-    if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(rank) {
+    if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
     }
     cx.asks = !request.is_empty();

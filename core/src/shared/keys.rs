@@ -371,7 +371,7 @@ impl<'a> Keys<'a> {
         self.ground.usage.cost += after.cost;
         self.index.remembered.change(short, before.retention, after.retention);
         self.view.keys.tidy(self.ground.env.cluster);
-        self.ground.update_key_sketches(short, before.gossiped_version, after.gossiped_version);
+        self.ground.update_sketch(short, (0, before.gossiped_version), (0, after.gossiped_version));
     }
 }
 

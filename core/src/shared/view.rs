@@ -33,10 +33,6 @@ pub(crate) struct SharedView {
 }
 
 impl SharedView {
-    pub(crate) fn without_keys(&self) -> SharedView {
-        SharedView { keys: KeyStore::default(), ..self.clone() }
-    }
-
     pub(crate) fn partial(&self, short: ShortId) -> Option<&PartialUpdate> {
         self.partials.get(&short).map(Arc::as_ref)
     }

@@ -20,12 +20,11 @@ use crate::maps::senders::Moment;
 use crate::random;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::view::{SharedRef, SharedView};
-use crate::sketch::{FullSketch, KeySketches};
+use crate::sketch::FullSketch;
 use crate::state::held::Held;
 use crate::state::pins::Pins;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
-use crate::wire::part::Slice;
 use crate::wire::scope::Scope;
 use crate::wire::short::{ShortId, shared_short_id};
 use crate::wire::sketch::Cell;
@@ -300,46 +299,6 @@ impl View {
         let others = view.in_range(Range::COMPLETE).filter(|(short, _)| *short != self.own_short());
         let full_sketch = needs_sketch.then(|| self.sketch_of(others));
         View { summary: Summary { full_sketch, ..view.summary }, ..view }
-    }
-
-    /// Returns the view for a round that compares only the participants' maps.
-    pub(crate) fn without_keys(&self) -> View {
-        let mut view = self.clone();
-        if self.shared.len() > 0 {
-            view.shared = self.shared.without_keys();
-            view.summary.full_sketch = Some(self.sketch_of(view.all_others()));
-            Arc::make_mut(&mut view.summary.unfinished).retain(|it| self.copies.at(*it).is_some());
-        }
-        view
-    }
-
-    /// Builds the sketches for slices of the shared keys, and keeps them up to date from now on.
-    pub(crate) fn track_key_sketches(&mut self) -> &KeySketches {
-        self.summary.key_sketches.get_or_insert_with(|| {
-            let mut sketches = KeySketches::new(self.env.cluster);
-            for (short, key) in self.shared.range(0, ShortId::MAX) {
-                sketches.change(short, 0, key.gossiped_version());
-            }
-            Arc::new(sketches)
-        })
-    }
-
-    /// A number that is equal at two hosts with the same shared keys.
-    pub(crate) fn fingerprint_of_keys(&mut self) -> u64 {
-        if self.shared.len() == 0 { 0 } else { self.track_key_sketches().sum.places }
-    }
-
-    /// Like [`sketch`](View::sketch), for the shared keys in a slice.
-    pub(crate) fn slice_sketch(
-        &self,
-        slice: Slice,
-        size: usize,
-    ) -> Option<(&KeySketches, Vec<Cell>)> {
-        let sketches = self.summary.key_sketches.as_deref()?;
-        let versions = |first, last| {
-            self.shared.range(first, last).map(|(short, key)| (short, key.gossiped_version()))
-        };
-        Some((sketches, sketches.sketch(slice, size, versions)?))
     }
 
     /// Builds the largest sketch, and keeps it up to date from now on. A *sketch* sums all versions

@@ -100,6 +100,11 @@ impl Endpoint {
         self.outbound.is_empty() || self.has_pushed_last
     }
 
+    /// Whether a round has started, and this end has yet to receive or to transmit a part of it.
+    pub(crate) fn is_in_round(&self) -> bool {
+        self.expected != self.first_kind || !self.has_answered()
+    }
+
     pub(super) fn can_start_round(&self) -> bool {
         self.expected.is_none() && self.has_answered() && self.error.is_none()
     }

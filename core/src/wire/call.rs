@@ -1,13 +1,12 @@
-//! The message section that matches an answer with its request, the *call*, when hosts gossip in
-//! datagrams. Also the *segments*, into which a host cuts an answer that is longer than a datagram.
+//! The message sections of gossipers. `call` matches an answer with its request, the *call*.
 //!
 //! ```text
-//! call    := <0 (Byte)> <token (U64)> <window (Varint)>
-//!          | <1 (Byte)> <token (U64)> <lacks (Varint)>?
-//!          | <2 (Byte)> <token (U64)> <member (ShortId)>
-//!          | <3 (Byte)> <token (U64)> <age (Varint)>
-//! stage   := <0 (Byte)> | <1 (Byte)>
-//! Segment := <3 (Byte)> <token (U64)> <index (Byte)> <count (Byte)> <a part of the message>
+//! call     := <0 (Byte)> <token (U64)> <1 (Varint)>
+//!           | <1 (Byte)> <token (U64)> <lacks (Varint)>?
+//!           | <2 (Byte)> <token (U64)> <member (ShortId)>
+//!           | <3 (Byte)> <token (U64)> <age (Varint)>
+//! stage    := <0 (Byte)> | <1 (Byte)>
+//! channels := <flags (Byte)>?
 //! ```
 
 use alloc::vec::Vec;
@@ -16,16 +15,10 @@ use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
 use crate::wire::varint;
 
-/// The first byte of a segment. No message starts with it.
-const SEGMENT: u8 = 3;
-
-/// The maximum number of segments of an answer.
-pub(crate) const MAX_WINDOW: u8 = 16;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CallSection {
-    /// Asks for an answer in up to `window` datagrams.
-    Ask { token: u64, window: u8 },
+    /// Asks for an answer.
+    Ask { token: u64 },
     /// Answers an `Ask`. `lacks` is the number of maps and keys in which the sender is behind, or
     /// `u16::MAX` if it cannot tell. It is `None` if the sender has left the cluster.
     Answer { token: u64, lacks: Option<u16> },
@@ -43,8 +36,9 @@ impl CallSection {
         let (role, token) = (body.byte().ok()?, body.u64().ok()?);
         Some(match role {
             0 => {
-                let window = body.varint().ok()?.clamp(1, MAX_WINDOW.into()) as u8;
-                CallSection::Ask { token, window }
+                // Earlier releases allow several datagrams here, but accept one.
+                body.varint().ok()?;
+                CallSection::Ask { token }
             }
             1 => {
                 let lacks = body.varint().ok().and_then(|it| it.try_into().ok());
@@ -58,7 +52,7 @@ impl CallSection {
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         let (role, token) = match *self {
-            CallSection::Ask { token, .. } => (0, token),
+            CallSection::Ask { token } => (0, token),
             CallSection::Answer { token, .. } => (1, token),
             CallSection::Probe { token, .. } => (2, token),
             CallSection::Witness { token, .. } => (3, token),
@@ -66,7 +60,7 @@ impl CallSection {
         out.push(role);
         out.extend(token.to_be_bytes());
         match *self {
-            CallSection::Ask { window, .. } => varint::put(out, window.into()),
+            CallSection::Ask { .. } => varint::put(out, 1),
             CallSection::Answer { lacks: Some(lacks), .. } => varint::put(out, lacks.into()),
             CallSection::Answer { lacks: None, .. } => {}
             CallSection::Probe { member, .. } => out.extend(member.to_be_bytes()),
@@ -98,33 +92,20 @@ impl Stage {
     }
 }
 
-/// One datagram of a longer answer. The checksum and encryption apply only to the whole message.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Segment<'a> {
-    pub(crate) token: u64,
-    pub(crate) index: u8,
-    pub(crate) count: u8,
-    pub(crate) bytes: &'a [u8],
+/// Says that the sender stays in the cluster, and accepts channels.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Channels {
+    /// On a channel: whether the sender has refused an update of an earlier message there.
+    pub(crate) has_refused: bool,
 }
 
-impl<'a> Segment<'a> {
-    pub(crate) const HEAD_LEN: usize = 11;
-
-    /// Returns `None` unless the datagram is a segment.
-    pub(crate) fn read(datagram: &'a [u8]) -> Option<Self> {
-        let mut reader = Reader::new(datagram.strip_prefix(&[SEGMENT])?);
-        let token = reader.u64().ok()?;
-        let (index, count) = (reader.byte().ok()?, reader.byte().ok()?);
-        let segment = Segment { token, index, count, bytes: reader.rest() };
-        (index < count && count <= MAX_WINDOW).then_some(segment)
+impl Channels {
+    /// The size of the section, in bytes.
+    pub(super) const fn len(self) -> usize {
+        if self.has_refused { 3 } else { 2 }
     }
 
-    /// Cuts a message into datagrams of at most `budget` bytes.
-    pub(crate) fn cut(message: &[u8], token: u64, budget: usize) -> impl Iterator<Item = Vec<u8>> {
-        let parts = message.chunks(budget - Segment::HEAD_LEN);
-        let count = parts.len() as u8;
-        (0..).zip(parts).map(move |(index, bytes)| {
-            [&[SEGMENT][..], &token.to_be_bytes(), &[index, count], bytes].concat()
-        })
+    pub(super) fn read(mut body: Reader<'_>) -> Self {
+        Channels { has_refused: body.byte().is_ok_and(|flags| flags & 1 == 1) }
     }
 }

@@ -7,12 +7,11 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, Channels, Stage};
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
-use crate::wire::part::Part;
 use crate::wire::push::{Features, Push};
 use crate::wire::rates::Rates;
 use crate::wire::reader::Reader;
@@ -60,10 +59,10 @@ pub(crate) struct Extensions<'a> {
     /// The ages of the messages that programs send each other. The lines about the enclosed updates
     /// come first, and space is reserved for them.
     pub(crate) ages: Option<Ages>,
-    pub(crate) part: Option<Part>,
     pub(crate) stage: Stage,
     /// Like `unheard`, for the members that the sender has found to have failed.
     pub(crate) failed: Vec<ShortId>,
+    pub(crate) channels: Option<Channels>,
 }
 
 // Reading.
@@ -155,8 +154,9 @@ impl Extensions<'_> {
         Ages::read(body(message, tag::AGES)?).ok()
     }
 
-    pub(crate) fn part(message: &Message<'_>) -> Option<Part> {
-        Part::read(body(message, tag::PART)?)
+    /// Whether a gossiper of 0.1.4 compares only a part of its state in this message.
+    pub(crate) fn is_for_part(message: &Message<'_>) -> bool {
+        body(message, tag::PART).is_some_and(|body| !body.is_empty())
     }
 
     pub(crate) fn stage(message: &Message<'_>) -> Stage {
@@ -165,6 +165,10 @@ impl Extensions<'_> {
 
     pub(crate) fn failed(message: &Message<'_>) -> Option<Vec<ShortId>> {
         body(message, tag::FAILED).map(unheard::read)
+    }
+
+    pub(crate) fn channels(message: &Message<'_>) -> Option<Channels> {
+        body(message, tag::CHANNELS).map(Channels::read)
     }
 
     /// Removes the sections that would change the receiver's data.
@@ -208,7 +212,7 @@ impl Extensions<'_> {
     }
 
     fn len_after_ages(&self) -> usize {
-        self.part.map_or(0, Part::len) + self.stage.len() + unheard::len(&self.failed)
+        self.stage.len() + unheard::len(&self.failed) + self.channels.map_or(0, Channels::len)
     }
 }
 
@@ -259,15 +263,16 @@ impl Extensions<'_> {
             let room = out.remaining().saturating_sub(self.len_after_ages());
             out.section(tag::AGES, room, 1, |out, space| ages.put(out, space));
         }
-        match self.part {
-            Some(Part::All) => out.flag(tag::PART),
-            part => put(out, tag::PART, part, Part::put),
-        }
         if self.stage != Stage::Ready {
-            put(out, tag::STAGE, Some(self.stage), |stage, out| out.push(stage as u8));
+            put(out, tag::STAGE, Some(self.stage as u8), put_byte);
         }
         if !self.failed.is_empty() {
             put(out, tag::FAILED, Some(&*self.failed), unheard::put);
+        }
+        match self.channels {
+            Some(Channels { has_refused: true }) => put(out, tag::CHANNELS, Some(1), put_byte),
+            Some(Channels { has_refused: false }) => out.flag(tag::CHANNELS),
+            None => {}
         }
     }
 }
@@ -282,6 +287,10 @@ fn put<T>(out: &mut Writer, tag: u64, section: Option<T>, body: impl FnOnce(T, &
     if let Some(section) = section {
         out.section(tag, usize::MAX, 1, |out, _| body(section, out));
     }
+}
+
+fn put_byte(byte: u8, out: &mut Vec<u8>) {
+    out.push(byte);
 }
 
 #[cfg(test)]

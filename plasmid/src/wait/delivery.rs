@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use plasmid_core::Answer;
-use plasmid_core::internal::Lack;
+use plasmid_core::internal::Lacks;
 use plasmid_core::wire::{Acked, Message, ShortId};
 
 use crate::error::Error;
@@ -45,27 +45,7 @@ pub(crate) struct Delivery {
 #[derive(Debug, Default)]
 struct Round {
     start: Position,
-    /// The highest version of a shared key at the first message. No later write is part of `start`.
-    newest: Option<u64>,
-    /// What the peer has lacked. Of the shared writes after `newest`, only the first is listed.
-    lacks: Vec<Lack>,
-    has_later_write: bool,
-}
-
-impl Round {
-    /// Adds what the peer lacks according to one message. Of the shared writes made during the
-    /// round, this keeps only the first, so that a busy writer cannot grow the list without end.
-    fn add(&mut self, lacks: Vec<Lack>, newest: u64) {
-        let newest = *self.newest.get_or_insert(newest);
-        for lack in lacks {
-            let is_later_write = lack.is_shared && lack.to > newest;
-            if is_later_write && self.has_later_write {
-                continue;
-            }
-            self.has_later_write |= is_later_write;
-            self.lacks.push(lack);
-        }
-    }
+    lacks: Lacks,
 }
 
 /// What the messages on a stream have brought since the node last looked.
@@ -110,7 +90,10 @@ impl Delivery {
     /// Whether the latest round has shown that the peer lacks something.
     #[cfg(feature = "node")]
     pub(crate) fn is_lacking(&self) -> bool {
-        self.current.as_ref().or(self.undecided.as_ref()).is_some_and(|it| !it.lacks.is_empty())
+        self.current
+            .as_ref()
+            .or(self.undecided.as_ref())
+            .is_some_and(|it| !it.lacks.listed().is_empty())
     }
 
     /// Records the start of a round, unless one is in progress. `start` is from before the host's
@@ -127,21 +110,21 @@ impl Delivery {
         if self.sends
             && let Some(round) = &mut self.current
         {
-            round.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
+            round.lacks.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
         }
         if answer.asks() {
             // The round goes on.
             return Ok(());
         }
         let Some(round) = self.current.take() else { return Ok(()) };
-        if round.lacks.is_empty() {
+        if round.lacks.listed().is_empty() {
             self.undecided = None;
             return self.decide(host, round.start, &[]);
         }
         if let Some(last) = self.undecided.take() {
-            self.decide(host, last.start, &refused(&last, &round))?;
+            self.decide(host, last.start, &last.lacks.refused(&round.lacks))?;
         }
-        if !round.lacks.iter().any(|lack| lack.is_shared) {
+        if !round.lacks.listed().iter().any(|lack| lack.is_shared) {
             self.note_shared(host, round.start)?;
         }
         self.undecided = Some(round);
@@ -184,21 +167,6 @@ impl Delivery {
     }
 }
 
-/// Returns the subjects that the round `last` has offered, and that the peer still lacks in `next`.
-fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
-    // A round offers at least what the host had when it first found the subject lacking.
-    let lacks = next.lacks.iter().rev().map(|lack| (lack.subject, (lack.from, None)));
-    // `collect` keeps the last entry of a subject, which is the first one in the round.
-    let mut lacked: BTreeMap<_, (u64, Option<u64>)> = lacks.collect();
-    for lack in &last.lacks {
-        if let Some((_, offered)) = lacked.get_mut(&lack.subject) {
-            offered.get_or_insert(lack.to);
-        }
-    }
-    let refused = lacked.into_iter().filter(|(_, (held, offered))| Some(*held) < *offered);
-    refused.map(|((short, _), _)| short).collect()
-}
-
 /// Reduces the refused `subjects` to at most two for each writer: one shared key, and its own map.
 fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
     let view = host.view();
@@ -228,7 +196,9 @@ mod tests {
             write()?;
             exchange.receive(&stream.transmit(usize::MAX)?)?;
             stream.receive(&exchange.transmit(usize::MAX)?)?;
-            listed.push(exchange.delivery.current.as_ref().expect("a long round").lacks.len());
+            listed.push(
+                exchange.delivery.current.as_ref().expect("a long round").lacks.listed().len(),
+            );
         }
         assert_eq!(listed[1..], [listed[0] + 1; 3]);
         Ok(())

@@ -36,10 +36,14 @@ const NAT_MS: u64 = 30_000;
 /// What connects one process with the network. By default, it has no limits.
 #[derive(Clone, Debug, Default)]
 pub struct Link {
-    /// The bytes that leave in a second. The rest waits in a queue without a limit.
+    /// The bytes that leave in a second. The rest waits in a queue.
     pub upload: Option<u64>,
     /// Likewise, the bytes that arrive.
     pub download: Option<u64>,
+    /// A datagram that would wait longer in a queue is lost.
+    pub queue_ms: Option<u64>,
+    /// The further time that each datagram takes, in both directions.
+    pub delay_ms: u64,
     /// Longer datagrams are lost in both directions.
     pub mtu: Option<usize>,
     /// Whether only the addresses to which the process has recently sent can reach it.
@@ -57,8 +61,7 @@ impl Link {
         if self.has_nat {
             self.sent_at.insert(datagram.to, now_ms);
         }
-        self.uploads_until =
-            self.uploads_until.max(now_ms) + self.time_ms(datagram, self.upload)?;
+        self.uploads_until = self.pass(datagram, self.upload, self.uploads_until, now_ms)?;
         Some(self.uploads_until)
     }
 
@@ -67,15 +70,24 @@ impl Link {
         if self.has_nat && self.sent_at.get(&datagram.from)? + NAT_MS < now_ms {
             return None;
         }
-        self.downloads_until =
-            self.downloads_until.max(now_ms) + self.time_ms(datagram, self.download)?;
+        self.downloads_until = self.pass(datagram, self.download, self.downloads_until, now_ms)?;
         Some(self.downloads_until)
     }
 
-    fn time_ms(&self, datagram: &Datagram, speed: Option<u64>) -> Option<u64> {
+    /// Returns the time at which a datagram has passed a queue that is busy until `busy_ms`.
+    fn pass(
+        &self,
+        datagram: &Datagram,
+        speed: Option<u64>,
+        busy_ms: u64,
+        now_ms: u64,
+    ) -> Option<u64> {
         let len = datagram.bytes.len();
-        let ms = speed.map_or(0, |speed| len as u64 * 1000 / speed);
-        self.mtu.is_none_or(|mtu| len <= mtu).then_some(ms)
+        let is_too_long = self.mtu.is_some_and(|mtu| len > mtu);
+        if is_too_long || self.queue_ms.is_some_and(|max_ms| busy_ms > now_ms + max_ms) {
+            return None;
+        }
+        Some(busy_ms.max(now_ms) + speed.map_or(0, |speed| len as u64 * 1000 / speed))
     }
 }
 
@@ -170,7 +182,9 @@ impl<P: Process> Network<P> {
             && let Some(received_at) = self.link(datagram.to).receive(&datagram, now_ms)
         {
             self.serial += 1;
-            let at = sent_at.max(received_at) + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
+            let far_ms = self.link(datagram.from).delay_ms + self.link(datagram.to).delay_ms;
+            let delay_ms = far_ms + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
+            let at = sent_at.max(received_at) + delay_ms;
             self.flying.insert((at, self.serial), datagram);
         }
     }

@@ -6,15 +6,12 @@ use plasmid_core::wire::{Kind, Message};
 use plasmid_core::{Config, GossiperConfig, Host, MemberState};
 
 use crate::checksum::fix_checksum;
-use crate::craft::{sections, tag};
-use crate::datagrams::{Datagram, Member, Network, Process as _, name, options};
+use crate::craft::{sections, tag, varint};
+use crate::datagrams::{CHANNEL, Datagram, Member, Network, Process as _, name, options};
 use crate::fuzz::choices::Choices;
 use crate::fuzz::grammar::Grammar;
 use crate::fuzz::{checks, mutate};
 use crate::seeds::Coverage;
-
-/// The first byte of a segment.
-const SEGMENT: u8 = 3;
 
 /// An address at which no process runs.
 const STRANGER: usize = 3;
@@ -36,18 +33,17 @@ pub fn run(pick: &mut Choices, steps: usize) -> Coverage {
             break;
         }
         match pick.u8(..8) {
-            0 | 1 => drop(net.run([10, 30, 1_000, 6_000][pick.usize(..4)])),
+            0 | 1 => drop(net.run([10, 30, 50, 1_000, 6_000][pick.usize(..5)])),
             2 => write(pick, &mut net),
             _ => {
-                for datagram in forge(pick, &net) {
-                    let situation = deliver(&mut net, &datagram, pick.usize(..=STRANGER));
-                    *coverage.entry(situation).or_default() += 1;
-                }
+                let datagram = forge(pick, &net);
+                let situation = deliver(&mut net, &datagram, pick.usize(..=STRANGER));
+                *coverage.entry(situation).or_default() += 1;
             }
         }
         assert_eq!(net.processes[0].host.get(b"own"), Some(&b"value"[..]));
     }
-    let sent = net.log.iter().flatten().filter(|it| it.bytes[0] != SEGMENT);
+    let sent = net.log.iter().flatten().filter(|it| it.bytes[0] != CHANNEL);
     sent.for_each(|it| drop(checks::well_formed(&it.bytes)));
     coverage
 }
@@ -67,15 +63,20 @@ fn write(pick: &mut Choices, net: &mut Network<Member>) {
     net.pump(1);
 }
 
-/// Returns a changed copy of a real datagram, or an answer to the last call, perhaps in segments.
-fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
+/// Returns a changed copy of a real datagram, a packet of a channel, or an answer to the last call.
+fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<u8> {
     let recent = || net.log.iter().flatten().rev().take(32);
+    if let Some(real) = recent().find(|it| it.to == 0 && it.bytes[0] == CHANNEL)
+        && pick.bool()
+    {
+        return packet(pick, net, &real.bytes[1..9]);
+    }
     if pick.bool() {
         let mut bytes = mutate::input(pick, &Vec::from_iter(recent().map(|it| it.bytes.clone())));
         if bytes.len() >= 4 && pick.bool() {
             fix_checksum(&mut bytes);
         }
-        return vec![bytes];
+        return bytes;
     }
     let token_of = |it: &Datagram| {
         if it.from != 0 || Message::decode(&it.bytes).is_err() {
@@ -90,17 +91,35 @@ fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
     let (role, member) = (pick.u8(..4), hosts[0].view().short_id(&name(1)).to_be_bytes());
     let rest = if role == 2 { member.to_vec() } else { vec![pick.u8(..20)] };
     message.add(tag::CALL, [&[role], &token[..], &rest].concat());
-    let bytes = message.finish();
     if pick.bool() {
-        return vec![bytes];
+        message.add(tag::CHANNELS, vec![pick.u8(..3)]);
     }
-    let parts = bytes.chunks(bytes.len().div_ceil(pick.usize(1..4)));
-    let count = parts.len() as u8;
-    let segment = |(index, part)| {
-        let place = if pick.u8(..8) == 0 { [pick.u8(..18), pick.u8(..18)] } else { [index, count] };
-        [&[SEGMENT], &token[..], &place, part].concat()
-    };
-    (0..).zip(parts).map(segment).collect()
+    message.finish()
+}
+
+/// Returns a packet of any kind and with any numbers, for the end of a channel with the id `to`.
+fn packet(pick: &mut Choices, net: &Network<Member>, to: &[u8]) -> Vec<u8> {
+    let kind = pick.u8(..6);
+    let mut bytes = [&[CHANNEL], to, &[kind]].concat();
+    if kind < 2 {
+        bytes.extend(pick.u64(..1_000).to_be_bytes());
+    }
+    for _ in 0..2 {
+        let max = [3, 200, 1 << 63][pick.usize(..3)];
+        bytes.extend(varint(pick.u64(..max)));
+    }
+    if pick.bool() {
+        let hosts = Vec::from_iter(net.processes.iter().map(|it| &it.host));
+        let kind = [Kind::Syn, Kind::SynAck, Kind::Ack][pick.usize(..3)];
+        let message = Grammar::new(pick, hosts[0], &hosts).in_round(kind).finish();
+        // The hello of a stream, and a frame.
+        bytes.extend([vec![1, 0], varint(message.len() as u64), message].concat());
+    } else {
+        bytes.extend((0..pick.usize(..20)).map(|_| pick.u8(..=255)));
+    }
+    bytes.extend([0; 4]);
+    fix_checksum(&mut bytes);
+    bytes
 }
 
 /// Delivers a datagram, and checks that an error changes nothing. Returns what has happened.

@@ -56,7 +56,11 @@ pub fn transmit(world: &mut World, at: usize) {
             to => to.into(),
         };
         let packet = world.packet(at, to, bytes, budget);
-        world.count(if packet.is_segment() { "segments" } else { "messages of gossipers" });
+        world.count(if packet.is_on_channel() {
+            "packets of channels"
+        } else {
+            "messages of gossipers"
+        });
         world.packets.push(packet);
     }
 }
@@ -72,9 +76,7 @@ pub(super) fn receive(world: &mut World, packet: &Packet) {
     let result = with(world, packet.to, |gossiper, host, now| {
         gossiper.receive(host, bytes, &[packet.from as u8], now)
     });
-    // The damage of a segment shows when its message is whole.
-    let is_segment = packet.is_segment() || bytes.first() == Some(&Packet::SEGMENT);
-    assert!(is_segment || result.is_err() == packet.corrupted.is_some(), "{packet:?}: {result:?}");
+    assert_eq!(result.is_err(), packet.corrupted.is_some(), "{packet:?}: {result:?}");
     transmit(world, packet.to);
 }
 

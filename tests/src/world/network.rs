@@ -7,6 +7,7 @@ use plasmid_core::{Error, MIN_BUDGET};
 
 use super::{Event, Machine, World};
 use crate::craft::tag;
+use crate::datagrams::CHANNEL;
 
 /// A datagram in flight.
 #[derive(Clone)]
@@ -22,12 +23,9 @@ pub struct Packet {
 }
 
 impl Packet {
-    /// The first byte of a segment.
-    pub(super) const SEGMENT: u8 = 3;
-
-    /// Whether this is only a part of a gossiper's message.
-    pub(super) fn is_segment(&self) -> bool {
-        self.bytes[0] == Self::SEGMENT
+    /// Whether this is a packet of a gossiper's channel, and not a message.
+    pub(super) fn is_on_channel(&self) -> bool {
+        self.bytes[0] == CHANNEL
     }
 
     /// Decodes the message as it was sent.
@@ -40,7 +38,7 @@ impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let prefix = if self.corrupted.is_some() { "corrupted " } else { "" };
         let kind = Message::decode(&self.bytes).map(|it| format!("{:?}", it.kind));
-        let (kind, len) = (kind.unwrap_or("segment".into()), self.bytes.len());
+        let (kind, len) = (kind.unwrap_or("packet".into()), self.bytes.len());
         write!(f, "{prefix}{kind} of {len} bytes from {} to {}", self.from, self.to)
     }
 }

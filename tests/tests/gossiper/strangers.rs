@@ -57,7 +57,7 @@ fn damaged_and_foreign_datagrams_change_nothing_and_cause_a_warning() {
     let mut net = cluster(1, 2);
     let other = Config { cluster: b"other".into(), ..Config::default() };
     let mut junk = record(&mut net);
-    junk.iter_mut().for_each(|it| it.bytes[20] ^= 1);
+    junk.iter_mut().for_each(|it| it.bytes[10] ^= 1);
     junk.extend(record(&mut cluster_with(2, 2, &other, |_| {})));
     let member = &mut net.processes[0];
     let before = member.host.change_count();

@@ -33,7 +33,7 @@ const WRITES: Steps = &[
 
 fn search(steps: &[Steps], storages: &[Storage], check: fn(&mut World) -> &mut World) {
     let weights = [gossipers::STEPS, FAULTS, &steps.concat()].concat();
-    run_all(20, &[("messages of gossipers", 50.0), ("segments", 1.0)], |seed| {
+    run_all(20, &[("messages of gossipers", 50.0), ("packets of channels", 5.0)], |seed| {
         Schedule::random(seed, 150..300, &weights).test(|schedule| {
             let mut world = World::new(seed);
             check(&mut world).check(ChangeFeed).now_ms = 1_800_000_000_000;

@@ -68,7 +68,7 @@ fn every_section_has_a_vector_and_a_grammar() {
 
 #[test]
 fn every_rule_of_the_decoder_has_a_vector() {
-    let vectors = vectors("refused.json");
+    let vectors = [vectors("refused.json"), vectors("packets.json")].concat();
     let has = |rule: &str| vectors.iter().any(|vector| vector["rule"] == rule);
     let mut rules = 0;
     for File { text, .. } in sources_in("core/src/wire/") {
@@ -78,7 +78,7 @@ fn every_rule_of_the_decoder_has_a_vector() {
         let required = text.split("require(").skip(1).filter(|after| !after.starts_with("holds"));
         for after in named.chain(required) {
             let rule = after.split('"').nth(1).expect("a rule in quotes");
-            assert!(has(rule), "no vector in refused.json breaks the rule: {rule}");
+            assert!(has(rule), "no vector breaks the rule: {rule}");
             rules += 1;
         }
     }

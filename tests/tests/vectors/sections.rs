@@ -184,14 +184,20 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// Delivers the message of a vector to the reader, and asserts that it acts on the vector's fields.
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
-/// gossipers show those of `swept`, `call`, `part`, `stage` and `failed`, and the tests of messages
-/// those of `ages`.
+/// gossipers show those of `swept`, `call`, `stage`, `failed` and `channels`, and the tests of
+/// messages those of `ages`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);
     let decoded = Message::decode(&message).expect(name);
     if decoded.sender.id == host.id() {
         host = self::host(VISITOR, 3);
+    }
+    // The process that has written a value knows that a span which it has not made is no proof.
+    if number(vector, "tag") == tag::OBJECTIONS {
+        let mut other = self::host(b"other", 4);
+        run_round(&mut other, &mut host);
+        host = other;
     }
     let role = if message[1] == 2 { Role::Initiator(Mode::PushPull) } else { Role::Responder };
     let (mut connection, sent) = Connection::deliver(&mut host, role, &message).expect(name);

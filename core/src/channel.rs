@@ -1,0 +1,261 @@
+//! A *channel* is a reliable byte stream in both directions, over datagrams that can be lost,
+//! repeated or reordered. It knows no keys, members, addresses or secrets.
+//!
+//! | Part | Decides |
+//! |---|---|
+//! | [`sender`] | which segment to send, and which one is lost |
+//! | [`window`] | how many segments may be under way |
+//! | [`trip`] | how long a round trip takes |
+//! | [`receiver`] | which bytes are complete, and what to acknowledge |
+//!
+//! One end sends `Open`, and the other answers with `Accept`. Each tells a random id, and only
+//! packets with that id reach it. So an end sends data only after a packet has shown that its peer
+//! receives at the address to which the caller sends. That proof ends with the channel.
+//!
+//! All times are milliseconds.
+
+mod receiver;
+mod sender;
+mod trip;
+mod window;
+
+use alloc::vec::Vec;
+
+use crate::channel::receiver::Receiver;
+use crate::channel::sender::Sender;
+use crate::channel::trip::Trip;
+use crate::wire::packet::{Body, Offer, Packet};
+
+/// A channel makes at least this many attempts without progress. It also outlasts as many round
+/// trips, and as many packets at the rate of its peer.
+const MIN_PATIENCE: u64 = 30;
+
+/// The longest round trip that an end assumes before it has measured one.
+const MAX_FIRST_TRIP_MS: u64 = 60_000;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Settings {
+    /// The size of the largest packet.
+    pub(crate) packet_bytes: usize,
+    /// The most that this end wants to receive. 0 is no limit.
+    pub(crate) bytes_per_second: u64,
+    /// The channel ends after this long without progress.
+    pub(crate) timeout_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    /// This end repeats its `Open`, as long as that costs no more than `credit` bytes.
+    Opening {
+        due: u64,
+        attempts: u32,
+        credit: usize,
+    },
+    /// This end answers each `Open` once, until another packet arrives.
+    Accepting {
+        owes_answer: bool,
+    },
+    Open,
+    Closed,
+}
+
+/// One end of a channel.
+#[derive(Debug)]
+pub(crate) struct Channel {
+    own: Offer,
+    /// The id of the other end, or the listener until that has accepted.
+    peer: u64,
+    stage: Stage,
+    sender: Sender,
+    receiver: Receiver,
+    settings: Settings,
+    started_at: u64,
+    /// The last time at which the peer has acknowledged a further segment, or has sent a new
+    /// transmission. So an end that waits for bytes lasts as long as its peer keeps trying.
+    progress_at: u64,
+}
+
+impl Channel {
+    /// Opens a channel to `listener`. `id` must be hard to guess. Until the peer has accepted, the
+    /// packets have at most `credit` bytes together.
+    pub(crate) fn open(
+        id: u64,
+        listener: u64,
+        trip_ms: u64,
+        credit: usize,
+        settings: Settings,
+        now: u64,
+    ) -> Self {
+        let stage = Stage::Opening { due: now, attempts: 0, credit };
+        Channel::new(id, listener, stage, trip_ms, settings, now)
+    }
+
+    /// Accepts the channel that an `Open` has offered. `id` must be hard to guess.
+    pub(crate) fn accept(id: u64, offer: Offer, settings: Settings, now: u64) -> Self {
+        let stage = Stage::Accepting { owes_answer: true };
+        let mut channel = Channel::new(id, offer.id, stage, offer.trip_ms, settings, now);
+        channel.sender.limit_rate(offer.bytes_per_second);
+        channel
+    }
+
+    fn new(id: u64, peer: u64, stage: Stage, trip_ms: u64, settings: Settings, now: u64) -> Self {
+        let trip_ms = trip_ms.min(MAX_FIRST_TRIP_MS);
+        let trip = Trip::new(trip_ms, settings.timeout_ms / MIN_PATIENCE);
+        Channel {
+            own: Offer { id, bytes_per_second: settings.bytes_per_second, trip_ms },
+            peer,
+            stage,
+            sender: Sender::new(settings.packet_bytes - Packet::OVERHEAD, trip),
+            receiver: Receiver::default(),
+            settings,
+            started_at: now,
+            progress_at: now,
+        }
+    }
+
+    /// Whether a packet is for this end.
+    pub(crate) fn owns(&self, packet: &Packet<'_>) -> bool {
+        match packet.body {
+            Body::Open(offer) => offer.id == self.peer,
+            _ => packet.to == self.own.id,
+        }
+    }
+
+    /// Handles a packet that this end [owns](Channel::owns). Returns the next bytes of the stream.
+    pub(crate) fn receive(&mut self, body: Body<'_>, now: u64) -> Vec<u8> {
+        match (self.stage, body) {
+            (_, Body::Close) => self.stage = Stage::Closed,
+            (Stage::Accepting { .. }, Body::Open(_)) => {
+                self.stage = Stage::Accepting { owes_answer: true };
+            }
+            (Stage::Opening { .. }, Body::Accept(offer)) => {
+                self.stage = Stage::Open;
+                self.peer = offer.id;
+                self.progress_at = now;
+                self.sender.limit_rate(offer.bytes_per_second);
+            }
+            (Stage::Accepting { .. } | Stage::Open, Body::Data(data)) => {
+                self.stage = Stage::Open;
+                if self.receiver.on_data(data) {
+                    self.progress_at = now;
+                }
+                return self.receiver.take_bytes();
+            }
+            (Stage::Open, Body::Ack(ack)) => {
+                let has_progress = self.sender.on_ack(ack, now);
+                if has_progress {
+                    self.progress_at = now;
+                }
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    /// Appends bytes to the stream. The caller limits [`unsent_len`](Channel::unsent_len).
+    pub(crate) fn write(&mut self, bytes: &[u8]) {
+        self.sender.write(bytes);
+    }
+
+    /// The number of bytes that have not been sent yet.
+    pub(crate) fn unsent_len(&self) -> usize {
+        self.sender.unsent_len()
+    }
+
+    /// Returns the next packet without bytes of the stream. These are small, and should not wait.
+    pub(crate) fn next_signal(&mut self, now: u64) -> Option<Vec<u8>> {
+        match self.stage {
+            Stage::Opening { due, attempts, credit } if due <= now => {
+                let packet = self.encode(Body::Open(self.own));
+                let Some(credit) = credit.checked_sub(packet.len()) else {
+                    self.stage = Stage::Closed;
+                    return None;
+                };
+                let due = now + self.sender.trip().retry_ms(attempts);
+                self.stage = Stage::Opening { due, attempts: attempts + 1, credit };
+                Some(packet)
+            }
+            Stage::Accepting { owes_answer: true } => {
+                self.stage = Stage::Accepting { owes_answer: false };
+                Some(self.encode(Body::Accept(self.own)))
+            }
+            Stage::Open => {
+                let body = match self.receiver.take_ack() {
+                    Some(ack) => Body::Ack(ack),
+                    None => Body::Data(self.sender.next_probe(now)?),
+                };
+                Some(self.encode(body))
+            }
+            _ => None,
+        }
+    }
+
+    /// The time at which [`next_signal`](Channel::next_signal) has a packet, or the channel ends.
+    pub(crate) fn signal_due(&self) -> u64 {
+        let due = match self.stage {
+            Stage::Opening { due, .. } => Some(due),
+            Stage::Open => self.sender.probe_due(),
+            Stage::Accepting { .. } | Stage::Closed => None,
+        };
+        due.unwrap_or(u64::MAX).min(self.deadline())
+    }
+
+    /// Returns the next packet with bytes of the stream.
+    pub(crate) fn next_data(&mut self, now: u64) -> Option<Vec<u8>> {
+        if self.data_due()? > now {
+            return None;
+        }
+        let data = self.sender.next_data(now)?;
+        Some(Packet { to: self.peer, body: Body::Data(data) }.encode())
+    }
+
+    /// The time at which [`next_data`](Channel::next_data) has a packet, if none arrives.
+    pub(crate) fn data_due(&self) -> Option<u64> {
+        if self.is_open() { self.sender.data_due() } else { None }
+    }
+
+    /// Ends the channel at once. Returns a packet that saves the peer its wait for the timeout.
+    pub(crate) fn close(&mut self) -> Option<Vec<u8>> {
+        let packet = self.is_open().then(|| self.encode(Body::Close));
+        self.stage = Stage::Closed;
+        packet
+    }
+
+    /// Whether the peer has shown that it receives this end's packets, and has not closed.
+    pub(crate) fn is_open(&self) -> bool {
+        self.stage == Stage::Open
+    }
+
+    /// Whether an end has closed the channel, or its time is over.
+    pub(crate) fn is_over(&self, now: u64) -> bool {
+        self.stage == Stage::Closed || self.deadline() <= now
+    }
+
+    pub(crate) const fn started_at(&self) -> u64 {
+        self.started_at
+    }
+
+    /// How long the channel needs to bring a packet: the longest of a round trip, the mean time
+    /// between two segments, and the time since the last one.
+    pub(crate) fn delay_ms(&self, now: u64) -> u64 {
+        let mean_ms = (now - self.started_at) / (self.receiver.count() + 1);
+        self.sender.trip().mean_ms().max(mean_ms).max(now - self.progress_at)
+    }
+
+    fn deadline(&self) -> u64 {
+        let mut patience_ms = self.settings.timeout_ms;
+        // What a stranger has offered must not make this end wait longer.
+        if !matches!(self.stage, Stage::Accepting { .. }) {
+            let step_ms = self.sender.trip().mean_ms().max(self.sender.packet_ms());
+            patience_ms = patience_ms.max(MIN_PATIENCE * step_ms);
+        }
+        self.progress_at + patience_ms
+    }
+
+    fn encode(&self, body: Body<'_>) -> Vec<u8> {
+        Packet { to: self.peer, body }.encode()
+    }
+}
+
+#[cfg(test)]
+mod tests;

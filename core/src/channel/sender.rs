@@ -1,0 +1,222 @@
+//! The sending half of a channel: cuts the stream into segments, and repeats those that are lost.
+//!
+//! Silence never counts as a loss, because the link may only be slow. A segment is lost if the peer
+//! lacks it although a later transmission has arrived (RFC 8985). After the last segment, a tiny
+//! *probe* is that later transmission.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+
+use crate::channel::receiver::{MAX_BYTES, MAX_SEGMENTS};
+use crate::channel::trip::Trip;
+use crate::channel::window::Window;
+use crate::wire::packet::{Ack, Data, Packet};
+
+/// The number of transmissions whose times are kept for measuring round trips.
+const MAX_TIMED: usize = 4 * MAX_SEGMENTS as usize;
+
+#[derive(Clone, Copy, Debug)]
+struct Transmission {
+    serial: u64,
+    at: u64,
+}
+
+#[derive(Debug)]
+struct Segment {
+    bytes: Vec<u8>,
+    last: Transmission,
+}
+
+#[derive(Debug)]
+pub(super) struct Sender {
+    unsent: VecDeque<u8>,
+    /// The segments that the peer has not acknowledged, by their numbers.
+    under_way: BTreeMap<u64, Segment>,
+    segment_bytes: usize,
+    next_number: u64,
+    next_serial: u64,
+    /// The highest serial that has arrived. Serials start at 1.
+    arrived_serial: u64,
+    /// The transmissions after that one.
+    timed: VecDeque<Transmission>,
+    trip: Trip,
+    /// How much longer than a later transmission a segment may take, before it counts as lost.
+    reorder_ms: u64,
+    window: Window,
+    /// The most that the peer wants to receive. 0 is no limit.
+    bytes_per_second: u64,
+    /// The earliest time of the next segment, in microseconds.
+    paced_until_us: u64,
+    /// The time of the last transmission or of the last news from the peer.
+    active_at: u64,
+    /// The number of probes since the last news.
+    probes: u32,
+}
+
+impl Sender {
+    pub(super) fn new(segment_bytes: usize, trip: Trip) -> Self {
+        Sender {
+            unsent: VecDeque::new(),
+            under_way: BTreeMap::new(),
+            segment_bytes,
+            next_number: 0,
+            next_serial: 1,
+            arrived_serial: 0,
+            timed: VecDeque::new(),
+            trip,
+            reorder_ms: 1,
+            window: Window::new(max_segments(segment_bytes)),
+            bytes_per_second: 0,
+            paced_until_us: 0,
+            active_at: 0,
+            probes: 0,
+        }
+    }
+
+    pub(super) const fn limit_rate(&mut self, bytes_per_second: u64) {
+        self.bytes_per_second = bytes_per_second;
+    }
+
+    pub(super) const fn trip(&self) -> Trip {
+        self.trip
+    }
+
+    /// The time that a full packet takes at the rate of the peer.
+    pub(super) fn packet_ms(&self) -> u64 {
+        self.rate_gap_us(self.segment_bytes) / 1000
+    }
+
+    pub(super) fn write(&mut self, bytes: &[u8]) {
+        self.unsent.extend(bytes);
+    }
+
+    pub(super) fn unsent_len(&self) -> usize {
+        self.unsent.len()
+    }
+
+    /// Returns whether a further segment has arrived.
+    pub(super) fn on_ack(&mut self, ack: Ack, now: u64) -> bool {
+        if ack.serial >= self.next_serial {
+            return false;
+        }
+        if self.data_due().is_none_or(|due| due > now) {
+            self.restart_pacing(now);
+        }
+        let before = self.under_way.len() as u64;
+        for (_, segment) in self.under_way.iter().filter(|(number, _)| ack.covers(**number)) {
+            // An earlier transmission has arrived after all, so wait longer for the next one.
+            if segment.last.serial > ack.serial {
+                self.reorder_ms += self.trip.mean_ms() / 8 + 1;
+                self.reorder_ms = self.reorder_ms.min(2 * self.trip.mean_ms());
+            }
+        }
+        self.under_way.retain(|number, _| !ack.covers(*number));
+        let count = before - self.under_way.len() as u64;
+        self.window.on_arrived(count, before);
+        if ack.serial > self.arrived_serial {
+            self.arrived_serial = ack.serial;
+            self.active_at = now;
+            self.probes = 0;
+            self.measure(now);
+        }
+        count > 0
+    }
+
+    fn measure(&mut self, now: u64) {
+        while let Some(first) = self.timed.front().copied()
+            && first.serial <= self.arrived_serial
+        {
+            self.timed.pop_front();
+            if first.serial == self.arrived_serial {
+                let ms = now - first.at;
+                self.trip.add_sample(ms);
+                let jitter_ms = 2 * self.trip.deviation_ms();
+                self.window.on_trip(first.serial, ms, jitter_ms, self.next_serial);
+            }
+        }
+    }
+
+    /// The time at which a segment can be sent, if no acknowledgement comes before.
+    pub(super) fn data_due(&self) -> Option<u64> {
+        let ready_at = if self.has_new_segment() { 0 } else { self.first_loss()?.1 };
+        Some(ready_at.max(self.paced_until_us / 1000))
+    }
+
+    /// Returns a lost segment, or else a new one. It must be [due](Sender::data_due).
+    pub(super) fn next_data(&mut self, now: u64) -> Option<Data<'_>> {
+        if self.under_way.is_empty() {
+            self.restart_pacing(now);
+        }
+        let (number, bytes) = match self.first_loss() {
+            Some((number, lost_at)) if lost_at <= now => {
+                self.window.on_lost();
+                (number, self.under_way.remove(&number)?.bytes)
+            }
+            _ => {
+                let len = self.segment_bytes.min(self.unsent.len());
+                self.next_number += 1;
+                (self.next_number - 1, self.unsent.drain(..len).collect())
+            }
+        };
+        let window_gap_us = self.window.gap_us(self.trip.mean_ms());
+        self.paced_until_us += window_gap_us.max(self.rate_gap_us(bytes.len()));
+        let last = self.transmit(now);
+        let segment = self.under_way.entry(number).or_insert(Segment { bytes, last });
+        Some(Data { serial: last.serial, number, bytes: &segment.bytes })
+    }
+
+    pub(super) fn probe_due(&self) -> Option<u64> {
+        let is_unanswered = |segment: &Segment| segment.last.serial > self.arrived_serial;
+        let is_needed = self.under_way.values().any(is_unanswered);
+        is_needed.then(|| self.active_at + self.trip.retry_ms(self.probes))
+    }
+
+    pub(super) fn next_probe(&mut self, now: u64) -> Option<Data<'static>> {
+        if self.probe_due()? > now {
+            return None;
+        }
+        self.probes += 1;
+        Some(Data { serial: self.transmit(now).serial, number: 0, bytes: &[] })
+    }
+
+    fn transmit(&mut self, now: u64) -> Transmission {
+        let transmission = Transmission { serial: self.next_serial, at: now };
+        self.next_serial += 1;
+        self.active_at = now;
+        if self.timed.len() == MAX_TIMED {
+            self.timed.pop_front();
+        }
+        self.timed.push_back(transmission);
+        transmission
+    }
+
+    /// A caller that is late may catch up, but a wait for the peer or for bytes allows no burst.
+    fn restart_pacing(&mut self, now: u64) {
+        self.paced_until_us = self.paced_until_us.max(1000 * now);
+    }
+
+    fn has_new_segment(&self) -> bool {
+        let first = self.under_way.keys().next().unwrap_or(&self.next_number);
+        !self.unsent.is_empty()
+            && (self.under_way.len() as u64) < self.window.size()
+            && self.next_number - first < max_segments(self.segment_bytes)
+    }
+
+    /// Of the segments that a later transmission has overtaken, the one that was sent first. Also
+    /// the time at which it counts as lost, and no longer as reordered.
+    fn first_loss(&self) -> Option<(u64, u64)> {
+        let (number, first) = self.under_way.iter().min_by_key(|(_, it)| it.last.serial)?;
+        let is_overtaken = first.last.serial <= self.arrived_serial;
+        is_overtaken.then(|| (*number, first.last.at + self.trip.latest_ms() + self.reorder_ms))
+    }
+
+    fn rate_gap_us(&self, segment_bytes: usize) -> u64 {
+        let bytes = (segment_bytes + Packet::OVERHEAD) as u64;
+        (1_000_000 * bytes).checked_div(self.bytes_per_second).unwrap_or(0)
+    }
+}
+
+/// The most segments that may lie between the first missing one and the last one sent.
+fn max_segments(segment_bytes: usize) -> u64 {
+    ((MAX_BYTES / segment_bytes) as u64).clamp(2, MAX_SEGMENTS)
+}

@@ -1,0 +1,164 @@
+//! Asks members to confirm that they hold all that this host had at some moment. A *ticket* is a
+//! number for that moment.
+//!
+//! The request is an ordinary round, which usually shows that the member lacks nothing. Otherwise
+//! [a channel](super::transfer) takes over, or [`pages`](super::pages) if the member has none.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
+use crate::gossiper::pages::Pages;
+use crate::host::Host;
+use crate::maps::copy::Replica;
+use crate::state::view::View;
+use crate::wire::call::CallSection;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Message, Writer};
+use crate::wire::short::{ShortId, keyed_hash};
+
+/// Tickets with this bit ask a member to confirm the final state of a host that has left.
+const FAREWELL: u64 = 1 << 63;
+
+/// A member has confirmed that it holds all that this host had when it asked with `ticket`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Confirmation {
+    /// The id of the member.
+    pub id: Vec<u8>,
+    /// Its generation.
+    pub generation: u64,
+    /// The number that the host has passed to `Gossiper::confirm`.
+    pub ticket: u64,
+    /// The shared key or the map of this host that the member has refused to accept, if any.
+    pub refuses: Option<ShortId>,
+}
+
+/// What a member is asked to confirm.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Claim {
+    pub(super) ticket: u64,
+    /// The generation of this host at the first request.
+    pub(super) generation: u64,
+}
+
+/// What follows the answer to a request.
+pub(super) enum Next {
+    Nothing,
+    Round,
+    Channel(Claim),
+}
+
+#[derive(Debug)]
+struct Request {
+    ticket: u64,
+    generation: Option<u64>,
+    /// The nonce of the process that has answered so far.
+    process: Option<u64>,
+    pages: Pages,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Confirmations {
+    requests: BTreeMap<ShortId, Request>,
+    /// The last ticket for which members were asked.
+    asked_ticket: u64,
+    ask_again_at: u64,
+    /// The confirmation for a wait that the last received datagram has completed, if any.
+    latest: Option<Confirmation>,
+    /// The ticket with which a member has last confirmed that this host has left or stopped.
+    farewell: Option<u64>,
+}
+
+impl Confirmations {
+    /// Returns whether to ask members now. The same ticket waits for `pause_ms` each time.
+    pub(super) const fn take_turn(&mut self, ticket: u64, pause_ms: u64, now: u64) -> bool {
+        if ticket == self.asked_ticket && now < self.ask_again_at {
+            return false;
+        }
+        self.asked_ticket = ticket;
+        self.ask_again_at = now + pause_ms;
+        true
+    }
+
+    pub(super) const fn due(&self) -> u64 {
+        self.ask_again_at
+    }
+
+    /// Records a request to a member. One that is already open goes on with its old ticket.
+    pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
+        let request = Request { ticket, generation: None, process: None, pages: Pages::new() };
+        self.requests.entry(member).or_insert(request);
+    }
+
+    pub(super) fn retain(&mut self, is_open: impl Fn(ShortId) -> bool) {
+        self.requests.retain(|member, _| is_open(*member));
+    }
+
+    /// Prepares to call a member. Returns a page, if it gets one in place of an ordinary round.
+    pub(super) fn prepare(&mut self, member: ShortId, view: &View, len: usize) -> Option<Writer> {
+        let request = self.requests.get_mut(&member)?;
+        request.generation.get_or_insert(view.generation());
+        request.pages.next_page(view, len)
+    }
+
+    /// Handles the answer to a request. With `has_dead_values`, the member holds values that this
+    /// host knows to be deleted.
+    pub(super) fn on_answer(
+        &mut self,
+        host: &Host,
+        answer: &Message<'_>,
+        has_dead_values: bool,
+    ) -> Next {
+        let peer = answer.sender;
+        let Some(mut request) = self.requests.remove(&peer.short) else { return Next::Nothing };
+        // A member that does not say how much it lacks is leaving or overloaded.
+        let Some(CallSection::Answer { lacks: Some(lacks), .. }) = Extensions::call(answer) else {
+            return Next::Nothing;
+        };
+        // A member that has restarted may have lost what it had confirmed. And only a later request
+        // shows whether a member has got the objections to its dead values.
+        if *request.process.get_or_insert(peer.nonce) != peer.nonce || has_dead_values {
+            return Next::Nothing;
+        }
+        let generation = request.generation.unwrap_or(host.generation());
+        let claim = Claim { ticket: request.ticket, generation };
+        if !host.is_accepted_in(generation) {
+            return Next::Nothing;
+        }
+        if lacks > 0 && Extensions::channels(answer).is_some() {
+            return Next::Channel(claim);
+        }
+        if !request.pages.on_answer(host.view(), answer, lacks.into()) {
+            self.requests.insert(peer.short, request);
+            return Next::Round;
+        }
+        let id = peer.id.into();
+        let ticket = claim.ticket;
+        self.add(host, Confirmation { id, generation: peer.generation, ticket, refuses: None });
+        Next::Nothing
+    }
+
+    pub(super) fn add(&mut self, host: &Host, confirmation: Confirmation) {
+        let is_running = host.view().copy(&confirmation.id).is_some_and(Replica::is_running);
+        if confirmation.ticket < FAREWELL {
+            self.latest = Some(confirmation);
+        } else if is_running && confirmation.refuses.is_none() {
+            self.farewell = Some(confirmation.ticket);
+        }
+    }
+
+    pub(crate) const fn take_latest(&mut self) -> Option<Confirmation> {
+        self.latest.take()
+    }
+
+    /// Whether a member that stays has confirmed the final state of a host that is going.
+    pub(super) fn has_farewell(&self, host: &Host) -> bool {
+        self.farewell == Some(farewell_ticket(host))
+    }
+}
+
+/// The ticket of a host that has left or stopped. It changes with each further write.
+pub(super) fn farewell_ticket(host: &Host) -> u64 {
+    let writes = host.shared_write_count() + host.view().own().max_version;
+    FAREWELL | keyed_hash(host.generation(), writes, b"")
+}

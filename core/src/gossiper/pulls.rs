@@ -1,0 +1,52 @@
+//! Decides when a pull starts. Two pulls would fetch the same updates, so a further one starts only
+//! if all others are much slower.
+
+use alloc::vec::Vec;
+
+use crate::gossiper::calls::{Callee, Calls};
+use crate::gossiper::catch_up::CatchUp;
+use crate::wire::short::ShortId;
+
+/// The most pulls that run at a time, and the most that wait.
+const MAX_PULLS: usize = 8;
+
+/// A pull is slow if it needs this much more than two round trips to another peer for a packet.
+const SLOW_MARGIN_MS: u64 = 10;
+
+/// The pulls that are under way, in datagrams or on channels.
+pub(super) struct Running<'a> {
+    pub(super) calls: &'a Calls,
+    pub(super) catch_up: &'a CatchUp,
+    pub(super) now: u64,
+}
+
+impl Running<'_> {
+    /// Whether a pull may start from a peer whose round trip takes `trip_ms`.
+    pub(super) fn admit(&self, peer: Option<ShortId>, trip_ms: u64) -> bool {
+        let calls = self.calls.pull_delays_ms(self.now);
+        let delays_ms = Vec::from_iter(calls.chain(self.catch_up.pull_delays_ms(self.now)));
+        delays_ms.len() < MAX_PULLS
+            && delays_ms.iter().all(|ms| *ms > 2 * trip_ms + SLOW_MARGIN_MS)
+            && !peer.is_some_and(|peer| self.catch_up.is_receiving_from(peer))
+    }
+}
+
+/// The peers with more updates that wait for the end of another pull, oldest first.
+#[derive(Debug, Default)]
+pub(super) struct Waiting(Vec<Callee>);
+
+impl Waiting {
+    pub(super) fn add(&mut self, callee: Callee) {
+        self.0.retain(|it| it.address != callee.address);
+        if self.0.len() == MAX_PULLS {
+            self.0.remove(0);
+        }
+        self.0.push(callee);
+    }
+
+    /// Takes the first peer from which a pull may start.
+    pub(super) fn take_next(&mut self, running: &Running<'_>) -> Option<Callee> {
+        let at = self.0.iter().position(|it| running.admit(it.member, it.trip_ms))?;
+        Some(self.0.remove(at))
+    }
+}

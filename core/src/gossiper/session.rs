@@ -1,0 +1,149 @@
+//! Handles the messages of the rounds on one channel, and keeps what they show about the peer.
+
+use alloc::vec::Vec;
+use core::mem;
+
+use crate::error::Error;
+use crate::gossiper::members::Members;
+use crate::gossiper::steps;
+use crate::host::Host;
+use crate::host::steps::Answer;
+use crate::round::lack::Lacks;
+use crate::round::terms::{StreamTerms, Terms};
+use crate::wire::call::{Channels, Stage};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::Kind;
+use crate::wire::short::ShortId;
+use crate::wire::sketch::MAX_CELLS;
+
+/// A message counts only when it is whole. So the first answer has at most this size, and the later
+/// ones grow. A link that is slow and breaks often then still makes progress.
+pub(super) const FIRST_MESSAGE_BYTES: usize = 16 << 10;
+
+/// An answer can be this many times as long as its request, so it has room for any want or sketch.
+const ANSWER_FACTOR: usize = 5;
+
+/// A new try with a larger sketch costs as much as listing this many keys for each undecoded cell.
+const KEYS_PER_CELL: usize = 8;
+
+/// The other parts that a message concerns.
+pub(super) struct Surroundings<'a> {
+    pub(super) host: &'a mut Host,
+    pub(super) members: &'a mut Members,
+    pub(super) stage: Stage,
+    pub(super) now: u64,
+}
+
+/// The other end of a channel.
+#[derive(Debug)]
+pub(super) struct Peer {
+    pub(super) short: ShortId,
+    pub(super) id: Vec<u8>,
+    pub(super) generation: u64,
+    /// Its stage at its first message.
+    pub(super) stage: Stage,
+    /// Whether it has opened the channel only to receive.
+    pub(super) is_pulling: bool,
+    /// The section of its last message. `None` if it is going.
+    pub(super) channels: Option<Channels>,
+}
+
+/// What the present round has shown.
+#[derive(Debug, Default)]
+pub(super) struct Round {
+    pub(super) lacks: Lacks,
+    /// The number of maps and shared keys in the peer's messages.
+    pub(super) updates: usize,
+    /// Whether this host may have missed an update of the peer.
+    pub(super) has_missed: bool,
+    /// Whether this host has sent a replaced value, so that the peer could finish it.
+    pub(super) has_sent_outdated: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Session {
+    peer: Option<Peer>,
+    round: Round,
+    has_refused: bool,
+    sent_bytes: usize,
+    undecoded_cells: Option<usize>,
+}
+
+impl Session {
+    pub(super) const fn peer(&self) -> Option<&Peer> {
+        self.peer.as_ref()
+    }
+
+    /// Whether this host has refused an update of the peer.
+    pub(super) const fn has_refused(&self) -> bool {
+        self.has_refused
+    }
+
+    /// The size of the peer's sketch, if that was too small and a larger one is worth a new try.
+    /// Otherwise the round goes on by listing all keys.
+    pub(super) const fn undecoded_cells(&self) -> Option<usize> {
+        self.undecoded_cells
+    }
+
+    pub(super) fn take_round(&mut self) -> Round {
+        mem::take(&mut self.round)
+    }
+
+    pub(super) fn syn(&self, around: &mut Surroundings<'_>, stream: StreamTerms) -> Vec<u8> {
+        let terms = self.terms(around, stream);
+        around.host.build_syn(&terms)
+    }
+
+    pub(super) fn respond(
+        &mut self,
+        around: &mut Surroundings<'_>,
+        bytes: &[u8],
+        stream: StreamTerms,
+    ) -> Result<Answer, Error> {
+        let mut terms = self.terms(around, stream);
+        let plain = terms.unpack(bytes)?;
+        let mut message = terms.decode(&plain)?;
+        let room = FIRST_MESSAGE_BYTES.max(2 * self.sent_bytes).max(ANSWER_FACTOR * plain.len());
+        terms.budget = terms.budget.min(room);
+        steps::spare_closed_host(around.host, &mut message);
+        let (mut answer, has_refused) =
+            steps::take(around.host, around.members, &message, &terms, around.now);
+
+        let peer = self.peer.get_or_insert_with(|| Peer {
+            short: message.sender.short,
+            id: message.sender.id.into(),
+            generation: message.sender.generation,
+            stage: Extensions::stage(&message),
+            is_pulling: message.pull,
+            channels: None,
+        });
+        peer.channels = Extensions::channels(&message);
+        self.has_refused |= has_refused;
+        self.sent_bytes += answer.message.as_ref().map_or(0, Vec::len);
+        // A round passes over a value whose fragment is no news, although another peer may only
+        // have been faster with that fragment.
+        let has_fragment = message.updates().any(|updates| updates.fragment.is_some());
+        self.round.has_missed |= answer.cx.has_skipped || has_fragment && !answer.cx.is_news;
+        self.round.updates += message.updates().count();
+        if message.kind == Kind::SynAck
+            && answer.cx.is_partial
+            && let Some(cells) = message.sketch.map(|sketch| sketch.size())
+            && cells < MAX_CELLS
+            && KEYS_PER_CELL * cells < around.host.view().held_count()
+        {
+            self.undecoded_cells = Some(cells);
+        }
+        self.round.has_sent_outdated |= answer.cx.may_lack_more;
+        if !stream.is_pull && !peer.is_pulling {
+            self.round.lacks.add(mem::take(&mut answer.lacks), around.host.view().shared.newest());
+        }
+        Ok(answer)
+    }
+
+    fn terms(&self, around: &Surroundings<'_>, stream: StreamTerms) -> Terms {
+        let mut terms = around.host.view().channel_terms(stream);
+        terms.stage = around.stage;
+        terms.channels = steps::channels(around.host, self.has_refused);
+        terms
+    }
+}

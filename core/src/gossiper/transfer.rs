@@ -1,0 +1,193 @@
+//! A *transfer* runs rounds on the stream of one channel, until they have proved what it is for.
+//!
+//! A complete round has brought all that the peer had at its start. If this host sends too, it has
+//! offered the peer all that it had. If the peer lacked nothing, it holds that state. Otherwise the
+//! next round decides: the peer has refused what it lacks again, and holds the rest.
+
+use alloc::vec::Vec;
+use core::convert::Infallible;
+
+use crate::channel::Channel;
+use crate::error::Error;
+use crate::gossiper::confirmation::{Claim, Confirmation};
+use crate::gossiper::session::{Round, Session, Surroundings};
+use crate::host::Host;
+use crate::round::lack::Lacks;
+use crate::state::view::View;
+use crate::stream::{Exchange, Mode, Rounds, Stream};
+use crate::wire::call::Stage;
+use crate::wire::packet::Body;
+use crate::wire::short::ShortId;
+
+/// Why this host opens a channel.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Goal {
+    /// To get all that the peer has.
+    Pull,
+    /// To hand over all that this host has, and to get the peer's confirmation.
+    Confirm(Claim),
+}
+
+/// How a transfer has ended at the host that has opened it.
+pub(super) enum Outcome {
+    /// With so many `updates`, the host has got all that the peer had at this `stage`.
+    CaughtUp {
+        stage: Stage,
+        updates: usize,
+    },
+    /// A sketch with so many `cells` was too small. A larger one costs less than listing all keys.
+    Undecoded {
+        peer: ShortId,
+        cells: usize,
+    },
+    Confirmed(Confirmation),
+    Unproven,
+}
+
+#[derive(Debug)]
+enum End {
+    Initiator {
+        stream: Stream,
+        goal: Goal,
+        peer: ShortId,
+        /// What the peer has lacked in the first round, if that was not enough.
+        offered: Option<Lacks>,
+    },
+    Responder(Exchange),
+}
+
+#[derive(Debug)]
+pub(super) struct Transfer {
+    end: End,
+    session: Session,
+}
+
+impl Transfer {
+    /// The first sketch has at least so many `cells`.
+    pub(super) fn open(host: &Host, peer: ShortId, goal: Goal, cells: usize) -> Self {
+        let mode = if matches!(goal, Goal::Pull) { Mode::Pull } else { Mode::PushPull };
+        let mut stream = host.create_stream(Rounds::Many, mode);
+        stream.end.session.min_cells = cells;
+        stream.gossip();
+        let end = End::Initiator { stream, goal, peer, offered: None };
+        Transfer { end, session: Session::default() }
+    }
+
+    pub(super) fn accept(host: &Host) -> Self {
+        Transfer { end: End::Responder(host.exchange(Rounds::Many)), session: Session::default() }
+    }
+
+    /// `None` if the peer has opened the channel.
+    pub(super) const fn goal(&self) -> Option<Goal> {
+        if let End::Initiator { goal, .. } = self.end { Some(goal) } else { None }
+    }
+
+    pub(super) fn peer(&self) -> Option<ShortId> {
+        match self.end {
+            End::Initiator { peer, .. } => Some(peer),
+            End::Responder(_) => self.session.peer().map(|peer| peer.short),
+        }
+    }
+
+    /// Whether this host gets updates.
+    pub(super) fn is_receiving(&self) -> bool {
+        self.goal().is_some() || self.session.peer().is_some_and(|peer| !peer.is_pulling)
+    }
+
+    /// Whether a round is under way.
+    pub(super) fn is_in_round(&self) -> bool {
+        match &self.end {
+            End::Initiator { .. } => true,
+            End::Responder(exchange) => exchange.end.is_in_round(),
+        }
+    }
+
+    pub(super) const fn has_refused(&self) -> bool {
+        self.session.has_refused()
+    }
+
+    /// Handles a packet of the channel. Returns the outcome if the transfer is over.
+    pub(super) fn receive(
+        &mut self,
+        around: &mut Surroundings<'_>,
+        channel: &mut Channel,
+        packet: Body<'_>,
+    ) -> Result<Option<Outcome>, Error> {
+        let bytes = channel.receive(packet, around.now);
+        let rounds = self.rounds();
+        let respond = |message: &[u8], terms| self.session.respond(around, message, terms);
+        match &mut self.end {
+            End::Initiator { stream, .. } => stream.receive_with(&bytes, respond)?,
+            End::Responder(exchange) => exchange.receive_with(&bytes, respond)?,
+        }
+        if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
+            return Ok(Some(Outcome::Undecoded { peer, cells }));
+        }
+        if self.rounds() == rounds {
+            return Ok(None);
+        }
+        let round = self.session.take_round();
+        Ok(self.judge(around.host, round))
+    }
+
+    /// Passes the next message to the channel, once that has sent the last one.
+    pub(super) fn feed(&mut self, around: &mut Surroundings<'_>, channel: &mut Channel) {
+        if !channel.is_open() || channel.unsent_len() > 0 {
+            return;
+        }
+        let bytes = match &mut self.end {
+            End::Initiator { stream, .. } => {
+                let syn = |terms| Ok::<_, Infallible>(self.session.syn(around, terms));
+                let Ok(bytes) = stream.transmit_with(usize::MAX, syn);
+                bytes
+            }
+            End::Responder(exchange) => exchange.transmit(usize::MAX),
+        };
+        channel.write(&bytes);
+    }
+
+    const fn rounds(&self) -> u64 {
+        match &self.end {
+            End::Initiator { stream, .. } => stream.rounds(),
+            End::Responder(exchange) => exchange.rounds(),
+        }
+    }
+
+    /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
+    fn judge(&mut self, host: &Host, round: Round) -> Option<Outcome> {
+        let End::Initiator { stream, goal, offered, .. } = &mut self.end else { return None };
+        let peer = self.session.peer()?;
+        let claim = match (*goal, peer.channels) {
+            (_, None) => return Some(Outcome::Unproven),
+            (Goal::Pull, _) if round.has_missed => return Some(Outcome::Unproven),
+            (Goal::Pull, _) => {
+                return Some(Outcome::CaughtUp { stage: peer.stage, updates: round.updates });
+            }
+            (Goal::Confirm(claim), _) => claim,
+        };
+        let refused = match offered {
+            _ if round.lacks.listed().is_empty() => Vec::new(),
+            Some(offered) => offered.refused(&round.lacks),
+            None if round.has_sent_outdated => return Some(Outcome::Unproven),
+            None => {
+                *offered = Some(round.lacks);
+                stream.gossip();
+                return None;
+            }
+        };
+        let refuses = refused.into_iter().find(|short| is_own(host.view(), *short));
+        // The peer can also lack a value again because it gets its fragments from another host.
+        let has_refused = peer.channels.is_some_and(|section| section.has_refused);
+        if refuses.is_some() && !has_refused || !host.is_accepted_in(claim.generation) {
+            return Some(Outcome::Unproven);
+        }
+        let id = peer.id.clone();
+        let ticket = claim.ticket;
+        Some(Outcome::Confirmed(Confirmation { id, generation: peer.generation, ticket, refuses }))
+    }
+}
+
+fn is_own(view: &View, short: ShortId) -> bool {
+    let write = view.held(short).and_then(|held| held.write());
+    short == view.own_short() || write.is_some_and(|write| write.writer == view.id())
+}

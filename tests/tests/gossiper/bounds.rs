@@ -1,0 +1,200 @@
+//! Promises with bounds on time and cost, among members whose links differ.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use fastrand::Rng;
+use plasmid_core::GossiperConfig;
+use plasmid_tests::datagrams::{Member, name};
+use plasmid_tests::search;
+
+use super::{Cluster, cluster, fill, has_shared, join, seeds, set, share};
+
+/// The link of one member, and what its program knows of it.
+#[derive(Clone, Copy, Debug, Default)]
+struct Line {
+    /// The bytes per second in each direction.
+    speed: Option<u64>,
+    queue_ms: u64,
+    /// The delay beyond that of the network.
+    delay_ms: u64,
+    loss: f64,
+    /// Whether the program sets `bytes_per_second`.
+    is_declared: bool,
+}
+
+impl Line {
+    fn random(rng: &mut Rng) -> Line {
+        let speed = [None, Some(2_000), Some(10_000), Some(100_000)][rng.usize(..4)];
+        // A queue has room for at least four datagrams.
+        let min_queue_ms = speed.map_or(0, |speed| 4_800_000 / speed);
+        Line {
+            speed,
+            queue_ms: if rng.bool() { min_queue_ms } else { 5_000 },
+            delay_ms: rng.u64(..2) * rng.u64(..150),
+            loss: if rng.bool() { 0.0 } else { rng.f64() * 0.3 },
+            is_declared: rng.bool(),
+        }
+    }
+
+    fn connect(self, net: &mut Cluster, at: usize) {
+        let link = net.link(at);
+        link.upload = self.speed;
+        link.download = self.speed;
+        link.queue_ms = Some(self.queue_ms);
+        link.delay_ms = self.delay_ms;
+        let others = std::mem::replace(&mut net.loss, Box::new(|_, _| 0.0));
+        net.loss = Box::new(
+            move |from, to| {
+                if from == at || to == at { self.loss } else { others(from, to) }
+            },
+        );
+    }
+
+    fn declare(self, options: &mut GossiperConfig) {
+        if self.is_declared {
+            options.bytes_per_second = self.speed.unwrap_or(0);
+        }
+    }
+}
+
+/// Returns the time and the bytes that a value needs between two members, over one line.
+fn transfer(seed: u64, line: Line, len: usize, is_upload: bool) -> (u64, u64) {
+    let net = &mut cluster(seed, 1);
+    join(net, |it| line.declare(it));
+    net.until(20_000, Member::is_ready).expect("readiness");
+    line.connect(net, 1);
+    net.run(5_000);
+    net.sent.fill(0);
+    let writer = usize::from(is_upload);
+    set(net, writer, "large", &vec![7; len]);
+    let ms = net.until(900_000, |it| it.get(writer, "large").is_some()).expect("the value");
+    (ms, net.sent.iter().sum())
+}
+
+#[test]
+fn large_values_travel_within_these_bounds() {
+    let good = Line::default();
+    let cases = [
+        (good, 1_000_000, 500, 1_100_000),
+        (Line { loss: 0.2, ..good }, 1_000_000, 5_000, 1_450_000),
+        (Line { loss: 0.3, ..good }, 1_000_000, 8_000, 1_700_000),
+        (Line { delay_ms: 90, ..good }, 1_000_000, 4_000, 1_100_000),
+        (Line { speed: Some(100_000), queue_ms: 50, ..good }, 1_000_000, 13_000, 1_300_000),
+        (Line { speed: Some(2_000), queue_ms: 5_000, ..good }, 100_000, 70_000, 130_000),
+    ];
+    for (line, len, max_ms, max_bytes) in cases {
+        let mut runs = Vec::from_iter((0..7).map(|seed| transfer(seed, line, len, true)));
+        runs.sort_unstable();
+        let (ms, bytes) = runs[runs.len() / 2];
+        assert!(ms <= max_ms && bytes <= max_bytes, "{runs:?} on {line:?}");
+    }
+}
+
+search!(a_transfer_takes_about_as_long_as_its_link_needs, quick: 20, long: 300);
+fn a_transfer_takes_about_as_long_as_its_link_needs(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let line = Line::random(rng);
+        let len = line.speed.map_or(1_000_000, |speed| (30 * speed).min(1_000_000));
+        let (ms, bytes) = transfer(seed, line, len as usize, rng.bool());
+        let needed_bytes = len as f64 / (1.0 - line.loss);
+        let link_ms = line.speed.map_or(0.0, |speed| 1000.0 * needed_bytes / speed as f64);
+        // Each loss can cost round trips, and the first ones a whole interval.
+        let trip_ms = (20 + 2 * line.delay_ms) as f64;
+        let waits_ms = 25.0 * trip_ms + line.loss * (60_000.0 + 600.0 * trip_ms);
+        assert!(ms as f64 <= 1.6 * link_ms + waits_ms, "{ms} ms on {line:?}");
+        // Meanwhile, the two members ping each other.
+        assert!(
+            bytes as f64 <= 1.4 * needed_bytes + 0.5 * ms as f64,
+            "{bytes} bytes for {len} on {line:?}"
+        );
+    });
+}
+
+const SERVERS: usize = 6;
+const STEP_MS: u64 = 50;
+const STEPS: u64 = 300;
+
+/// Lets the servers write steadily. Returns the time in which nine in ten writes reach them all.
+fn write_steadily(net: &mut Cluster, seed: u64, keys: usize, per_step: usize) -> u64 {
+    let rng = &mut Rng::with_seed(seed);
+    let mut pending = BTreeMap::new();
+    let mut times_ms = Vec::new();
+    for step in 0..STEPS {
+        for _ in 0..per_step {
+            let value = [rng.u8(..); 40];
+            share(net, rng.usize(..SERVERS), &format!("h{}", rng.usize(..keys)), &value);
+        }
+        if step % 3 == 0 {
+            share(net, rng.usize(..SERVERS), &format!("probe{step}"), b"");
+            pending.insert(format!("probe{step}"), net.now_ms);
+        }
+        net.run(STEP_MS);
+        pending.retain(|key, written_ms| {
+            let has_arrived = net.processes[..SERVERS].iter().all(has_shared(key));
+            times_ms.extend(has_arrived.then_some(net.now_ms - *written_ms));
+            !has_arrived
+        });
+    }
+    times_ms.extend(pending.values().map(|written_ms| net.now_ms - written_ms));
+    times_ms.sort_unstable();
+    times_ms[times_ms.len() * 9 / 10]
+}
+
+fn servers(seed: u64, keys: usize) -> Cluster {
+    let mut net = cluster(seed, SERVERS);
+    net.delay_ms = (5, 5);
+    fill(&mut net, 0, 0..keys);
+    net.run(5_000);
+    net
+}
+
+search!(other_members_do_not_delay_the_writes_between_good_links, quick: 6, long: 60);
+fn other_members_do_not_delay_the_writes_between_good_links(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let keys = [500, 3_000][rng.usize(..2)];
+        let per_step = [5, 20][rng.usize(..2)];
+        let alone_ms = write_steadily(&mut servers(seed, keys), seed, keys, per_step);
+
+        let net = &mut servers(seed, keys);
+        let lines = Vec::from_iter((0..rng.usize(1..=3)).map(|_| Line::random(rng)));
+        for (at, line) in (SERVERS..).zip(&lines) {
+            line.connect(net, at);
+            join(net, |it| {
+                it.interval = Duration::from_millis([200, 1_000, 5_000][rng.usize(..3)]);
+                line.declare(it);
+            });
+        }
+        net.run(20_000);
+        for at in SERVERS..net.processes.len() {
+            let key = String::from_utf8(name(1_000_000 + at)).expect("text");
+            share(net, at, &key, &vec![7; [10, 100_000, 1_000_000][rng.usize(..3)]]);
+        }
+        net.sent.fill(0);
+        let beside_ms = write_steadily(net, seed, keys, per_step);
+        assert!(beside_ms <= alone_ms * 3 / 2 + 500, "{beside_ms} ms, not {alone_ms}: {lines:?}");
+        for (sent, line) in net.sent[SERVERS..].iter().zip(&lines) {
+            if let Some(speed) = line.speed.filter(|_| line.is_declared) {
+                // A member can send half of its longest interval in advance, and one datagram.
+                let max = speed * (STEPS * STEP_MS + 2_500) / 1000 + 1_200;
+                assert!(*sent <= max, "{sent} bytes on {line:?}");
+            }
+        }
+    });
+}
+
+#[test]
+fn a_member_with_a_slow_link_uploads_a_value_about_once() {
+    seeds(4, |seed| {
+        let net = &mut servers(seed, 0);
+        let line =
+            Line { speed: Some(2_000), queue_ms: 5_000, is_declared: true, ..Line::default() };
+        line.connect(net, SERVERS);
+        join(net, |it| line.declare(it));
+        net.run(30_000);
+        share(net, SERVERS, "log", &vec![7; 100_000]);
+        net.until(100_000, has_shared("log")).expect("the value");
+    });
+}
