@@ -1,4 +1,4 @@
-//! Fuzzes `Gossiper::receive` with changed datagrams, forged answers, segments and cards.
+//! Fuzzes `Gossiper::receive` with changed datagrams, forged answers, packets and cards.
 
 #![no_main]
 

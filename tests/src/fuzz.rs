@@ -4,6 +4,7 @@
 //! them with libFuzzer, whose targets in `fuzz/` call the functions below.
 
 pub mod calls;
+pub mod channel;
 pub mod checks;
 pub mod choices;
 pub mod connection;
@@ -29,7 +30,7 @@ pub const OWN: &[u8] = b"target";
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets, by name.
-pub const TARGETS: [(&str, Target); 7] = [
+pub const TARGETS: [(&str, Target); 8] = [
     ("message", message),
     ("stream", stream),
     ("file", file),
@@ -37,6 +38,7 @@ pub const TARGETS: [(&str, Target); 7] = [
     ("ring", ring),
     ("values", values),
     ("gossiper", gossiper),
+    ("channel", channel),
 ];
 
 /// Delivers `input` as a datagram, and on a stream in every role. Its last four bytes seed the
@@ -76,6 +78,11 @@ pub fn calls(input: &[u8]) {
 /// Generates datagrams for a gossiper from `input`, and the cards of its peers.
 pub fn gossiper(input: &[u8]) {
     gossiper::run(&mut Choices::given(input), 200);
+}
+
+/// Generates the fate of the datagrams between two gossipers from `input`.
+pub fn channel(input: &[u8]) {
+    channel::run(&mut Choices::given(input), 2_000);
 }
 
 /// Generates envelopes, shares and packs from `input`, and calls for messages and totals.

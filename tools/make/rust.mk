@@ -42,7 +42,7 @@ test-loom:
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.
 FUZZ_SECONDS ?= 900
-fuzz_targets := message stream file calls ring values gossiper
+fuzz_targets := message stream file calls ring values gossiper channel
 cargo_fuzz := $(or $(shell command -v cargo-fuzz),$(CURDIR)/target/tools/bin/cargo-fuzz)
 
 fuzz: $(fuzz_targets:%=fuzz-%) ## Runs a coverage-guided fuzzer

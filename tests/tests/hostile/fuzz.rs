@@ -6,8 +6,8 @@ use plasmid_core::Host;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::connection::Role;
 use plasmid_tests::fuzz::{
-    TARGETS, calls, checks, corpus, gossiper, grammar, host, mutate, seeds, shared_memory, stream,
-    values,
+    TARGETS, calls, channel, checks, corpus, gossiper, grammar, host, mutate, seeds, shared_memory,
+    stream, values,
 };
 use plasmid_tests::kit;
 use plasmid_tests::search;
@@ -82,6 +82,12 @@ fn any_datagrams_and_cards_do_a_gossiper_no_harm(runs: u64) {
     run_all(runs, &minimums, |seed| gossiper::run(&mut Choices::random(seed), 100));
 }
 search!(any_datagrams_and_cards_do_a_gossiper_no_harm, quick: 10, long: 80);
+
+fn a_channel_outlasts_any_network_and_gives_a_stranger_little(runs: u64) {
+    let minimums = [("datagrams to the stranger", 1.0), ("interrupted transfers", 0.2)];
+    run_all(runs, &minimums, |seed| channel::run(&mut Choices::random(seed), 1_000));
+}
+search!(a_channel_outlasts_any_network_and_gives_a_stranger_little, quick: 40, long: 800);
 
 fn rounds_and_pushes_with_any_contents_do_no_harm(runs: u64) {
     let minimums = [
