@@ -105,6 +105,53 @@ def test_a_silent_member_fails_and_a_leaving_one_hands_over(builds, members):
     members.check_keys("stays")
 
 
+class Writers(Gossipers):
+    """Gossipers that each overwrite some of many shared keys at every step."""
+
+    KEYS = 1500
+    WRITES = 4
+
+    def __init__(self, secrets):
+        super().__init__(secrets)
+        self.writing = set()
+
+    def step(self):
+        super().step()
+        for id in sorted(self.writing):
+            keys = [f"key{self.rng.randrange(self.KEYS)}" for _ in range(self.WRITES)]
+            self.running[id].run("for key in keys: host.shared[key] = id", keys=keys)
+
+    def start_writer(self, id, build):
+        self.join(id, build)
+        # 0.1.3 has no `is_ready`.
+        is_whole = f"getattr(member.gossiper, 'is_ready', True) and len(host.shared) >= {self.KEYS}"
+        self.wait_for_value(is_whole, True, [id])
+        self.writing.add(id)
+
+    def stop_writer(self, id):
+        self.writing.remove(id)
+        self.running[id].run("host.shared['last of ' + id] = 'write'; host.leave()")
+        self.wait_for_value("member.gossiper.has_left", True, [id])
+        self.kill(id)
+        self.wait_for_value(f"host.shared.get('last of {id}')", "write", self.running)
+
+
+def test_an_upgrade_and_a_rollback_finish_under_steady_shared_writes(release):
+    with Writers([]) as members:
+        members.join("old0", release)
+        members.step()
+        fill = "host.shared.update({f'key{at}': 'first' for at in range(count)})"
+        members.running["old0"].run(fill, count=Writers.KEYS)
+        members.writing.add("old0")
+        members.start_writer("old1", release)
+        members.start_writer("old2", release)
+        for before, after, build in [("old", "new", TODAY), ("new", "back", release)]:
+            for at in range(3):
+                members.stop_writer(f"{before}{at}")
+                members.start_writer(f"{after}{at}", build)
+        assert members.take_failed() == set()
+
+
 CORRECTED_CLOCK = """
 state = plasmid.DurableState(path)
 hosts = {"a": plasmid.Host("a", state=state, generation=1 << 58), "b": plasmid.Host("b")}
