@@ -34,6 +34,9 @@ fn id(at: usize) -> ChitchatId {
     ChitchatId::new(format!("h{at}"), 1, address(at))
 }
 
+/// A datagram waits in a queue while at most this many later ones arrive.
+const MAX_OVERTAKEN: u32 = 1_000;
+
 thread_local! {
     /// The messages under way, by their serial numbers.
     static FLYING: RefCell<BTreeMap<u32, RecvOutcome>> = RefCell::default();
@@ -49,12 +52,12 @@ fn deposit(message: RecvOutcome) -> Vec<u8> {
     datagram
 }
 
-/// Returns the message of a datagram. All take the same time, so the earlier ones are lost.
+/// Returns the message of a datagram, and forgets the messages that are so old that they are lost.
 fn collect(datagram: &[u8]) -> RecvOutcome {
     let serial = u32::from_le_bytes(*datagram.first_chunk().expect("a serial number"));
     FLYING.with_borrow_mut(|flying| {
-        *flying = flying.split_off(&serial);
-        flying.remove(&serial).expect("datagrams in their order")
+        *flying = flying.split_off(&serial.saturating_sub(MAX_OVERTAKEN));
+        flying.remove(&serial).expect("a datagram that is under way")
     })
 }
 

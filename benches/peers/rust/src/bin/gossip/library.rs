@@ -14,6 +14,17 @@ pub(crate) struct Case {
     pub(crate) delay_ms: u64,
 }
 
+/// The link of one host, where it differs from that of the others.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Line {
+    /// The bytes per second in each direction.
+    pub(crate) speed: Option<u64>,
+    /// A datagram that would wait longer is lost.
+    pub(crate) queue_ms: Option<u64>,
+    /// The further delay in each direction.
+    pub(crate) delay_ms: u64,
+}
+
 /// One host of a library. Its one seed is the address 0.
 pub(crate) trait Library: Process {
     const NAME: &str;

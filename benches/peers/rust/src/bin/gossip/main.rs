@@ -20,7 +20,8 @@ mod simulated {
 mod tables;
 
 const USUAL: Case = Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10 };
-const PARTS: [&str; 6] = ["hosts", "loss", "budget", "delay", "transfer", "steady"];
+const PARTS: [&str; 8] =
+    ["hosts", "loss", "budget", "delay", "transfer", "links", "steady", "guests"];
 const LIBRARIES: [&str; 3] = [Plasmid::NAME, Chitchat::NAME, Foca::NAME];
 
 /// Returns the cases of a part, or the single case `HOSTS,LOSS,BUDGET,DELAY`.
@@ -31,6 +32,8 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "budget" => [512, 8192, 65_507].map(|budget| Case { budget, ..USUAL }).into(),
         "delay" => [1, 100].map(|delay_ms| Case { delay_ms, ..USUAL }).into(),
         "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
+        "links" => vec![Case { hosts: 2, ..USUAL }],
+        "guests" => vec![Case { hosts: 6, delay_ms: 5, ..USUAL }],
         "transfer" => {
             let all = [vec![USUAL], cases("loss")?, cases("budget")?, cases("delay")?].concat();
             all.into_iter().map(|case| Case { hosts: 2, ..case }).collect()
@@ -66,6 +69,16 @@ fn print(cases: &[Case], libraries: &[&str], is_transfer: bool) {
     }
 }
 
+fn print_links(case: Case, libraries: &[&str]) {
+    tables::head(tables::LINKS);
+    if libraries.contains(&Plasmid::NAME) {
+        tables::links::<Plasmid>(case);
+    }
+    if libraries.contains(&Chitchat::NAME) {
+        tables::links::<Chitchat>(case);
+    }
+}
+
 fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args().skip(1));
     let (libraries, parts): (Vec<_>, Vec<_>) =
@@ -81,12 +94,18 @@ fn main() -> ExitCode {
     }
     for part in parts {
         let cases = cases(part).unwrap_or_default();
-        if part == "steady" {
+        match part {
             // The other libraries have no shared keys.
-            tables::head(tables::STEADY);
-            cases.into_iter().for_each(tables::steady);
-        } else {
-            print(&cases, &libraries, part == "transfer");
+            "steady" => {
+                tables::head(tables::STEADY);
+                cases.into_iter().for_each(tables::steady);
+            }
+            "guests" => {
+                tables::head(tables::GUESTS);
+                cases.into_iter().for_each(tables::guests);
+            }
+            "links" => print_links(cases[0], &libraries),
+            _ => print(&cases, &libraries, part == "transfer"),
         }
     }
     ExitCode::SUCCESS

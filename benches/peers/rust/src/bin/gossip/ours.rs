@@ -27,15 +27,23 @@ impl Process for Plasmid {
     }
 }
 
+impl Plasmid {
+    /// Starts a host whose program knows the speed of its link. 0 is no limit.
+    pub(crate) fn start_with(at: usize, case: Case, bytes_per_second: u64, now_ms: u64) -> Self {
+        let mut options = options(at);
+        options.budget = case.budget;
+        options.bytes_per_second = bytes_per_second;
+        let mut member = Member::new(at, now_ms, Config::default(), options);
+        member.host.set(b"up", b"1").expect("a small value");
+        Plasmid { member, live: Cell::new(None) }
+    }
+}
+
 impl Library for Plasmid {
     const NAME: &str = "plasmid";
 
     fn start(at: usize, case: Case, now_ms: u64) -> Self {
-        let mut options = options(at);
-        options.budget = case.budget;
-        let mut member = Member::new(at, now_ms, Config::default(), options);
-        member.host.set(b"up", b"1").expect("a small value");
-        Plasmid { member, live: Cell::new(None) }
+        Plasmid::start_with(at, case, 0, now_ms)
     }
 
     /// A host can know an id before its address. The key `up` comes after the address.

@@ -3,7 +3,7 @@
 use fastrand::Rng;
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::library::{Case, Library, NEWS, Store};
+use crate::library::{Case, Library, Line, NEWS, Store};
 use crate::ours::Plasmid;
 use crate::simulated::datagrams::Network;
 
@@ -70,6 +70,14 @@ fn network<L: Library>(case: Case, seed: u64) -> Network<L> {
     network
 }
 
+fn connect<L: Library>(network: &mut Network<L>, at: usize, line: Line) {
+    let link = network.link(at);
+    link.upload = line.speed;
+    link.download = line.speed;
+    link.queue_ms = line.queue_ms;
+    link.delay_ms = line.delay_ms;
+}
+
 /// Starts the hosts within a second, so that their timers are not in step.
 fn join<L: Library>(network: &mut Network<L>, case: Case) -> f64 {
     for at in 0..case.hosts {
@@ -120,27 +128,44 @@ pub(crate) fn cluster<L: Library>(case: Case, seed: u64) -> Run {
     }
 }
 
-pub(crate) fn megabyte<L: Store>(case: Case, seed: u64) -> f64 {
-    let len = L::MAX_VALUE_BYTES.min(1_000_000);
-    transfer::<L>(case, seed, 1_000_000 / len, len, false)
+/// The cost of a transfer. The bytes are those of both hosts.
+pub(crate) struct Transfer {
+    pub(crate) seconds: f64,
+    pub(crate) bytes: f64,
+}
+
+/// Sends `total` bytes to a peer behind `line`, in as few values as the library allows.
+pub(crate) fn large<L: Store>(case: Case, seed: u64, line: Line, total: usize) -> Transfer {
+    let len = L::MAX_VALUE_BYTES.min(total);
+    transfer::<L>(case, seed, line, total / len, len, false)
 }
 
 pub(crate) fn many_keys<L: Store>(case: Case, seed: u64, is_shared: bool) -> f64 {
-    transfer::<L>(case, seed, 10_000, 2, is_shared)
+    transfer::<L>(case, seed, Line::default(), 10_000, 2, is_shared).seconds
 }
 
-/// Returns the time until a single peer has `count` new values of `len` bytes.
-fn transfer<L: Store>(case: Case, seed: u64, count: usize, len: usize, is_shared: bool) -> f64 {
+/// Runs until a single peer has `count` new values of `len` bytes.
+fn transfer<L: Store>(
+    case: Case,
+    seed: u64,
+    line: Line,
+    count: usize,
+    len: usize,
+    is_shared: bool,
+) -> Transfer {
     let (network, mut rng) = (&mut network::<L>(case, seed), Rng::with_seed(seed));
     join(network, Case { hosts: 2, ..case });
+    connect(network, 1, line);
     network.run(rng.u64(5000..6000));
+    network.sent.fill(0);
     let keys = Vec::from_iter((0..count).map(|number| format!("flag/{number}")));
     for key in &keys {
         let value = String::from_iter((0..len).map(|_| rng.alphanumeric()));
         network.processes[0].set(key, &value, is_shared);
     }
     network.pump(0);
-    seconds(network.until(900_000, |host| keys.iter().rev().all(|key| host.has(key, is_shared))))
+    let ms = network.until(900_000, |host| keys.iter().rev().all(|key| host.has(key, is_shared)));
+    Transfer { seconds: seconds(ms), bytes: network.sent.iter().sum::<u64>() as f64 }
 }
 
 /// Steady writes of random keys. Each key has one writer.
@@ -152,8 +177,22 @@ pub(crate) struct Load {
     pub(crate) value_len: usize,
 }
 
-/// Returns the delays of some of the writes, and the bytes that a host sends in a second.
-pub(crate) fn steady(case: Case, load: Load, is_shared: bool) -> (Vec<f64>, f64) {
+/// A further member beside those that write steadily.
+#[derive(Clone, Copy)]
+pub(crate) struct Guest {
+    pub(crate) line: Line,
+    /// The length of the shared value that it writes when the others begin.
+    pub(crate) upload: Option<usize>,
+}
+
+/// Returns the delays of some of the writes, and the bytes that a host sends in a second. A write
+/// need not reach the guest.
+pub(crate) fn steady(
+    case: Case,
+    load: Load,
+    is_shared: bool,
+    guest: Option<Guest>,
+) -> (Vec<f64>, f64) {
     let (network, mut rng) = (&mut network::<Plasmid>(case, 1), Rng::with_seed(1));
     let value = |ms: u64| format!("{ms:05}{}", &NEWS[5..load.value_len]);
     let has = |Plasmid { member, .. }: &Plasmid, key: usize, ms| {
@@ -168,7 +207,16 @@ pub(crate) fn steady(case: Case, load: Load, is_shared: bool) -> (Vec<f64>, f64)
     for key in 0..load.keys {
         network.processes[key % case.hosts].set(&format!("flag/{key}"), &value(0), is_shared);
     }
+    if let Some(Guest { line, .. }) = guest {
+        connect(network, case.hosts, line);
+        let speed = line.speed.unwrap_or(0);
+        network.add(Plasmid::start_with(case.hosts, case, speed, network.now_ms));
+    }
     network.run(120_000);
+    if let Some(Guest { upload: Some(len), .. }) = guest {
+        network.processes[case.hosts].set("report", &"x".repeat(len), true);
+        network.pump(case.hosts);
+    }
 
     let (mut open, mut delays_s, mut written) = (Vec::new(), Vec::new(), 0);
     let ((), used) = metered(network, case, |network| {
@@ -187,8 +235,9 @@ pub(crate) fn steady(case: Case, load: Load, is_shared: bool) -> (Vec<f64>, f64)
                 }
             }
             network.run(1);
-            let has_arrived =
-                |(key, at): &mut _| network.processes.iter().all(|it| has(it, *key, *at));
+            let has_arrived = |(key, at): &mut _| {
+                network.processes[..case.hosts].iter().all(|it| has(it, *key, *at))
+            };
             delays_s
                 .extend(open.extract_if(.., has_arrived).map(|(_, at)| seconds(Some(ms + 1 - at))));
         }

@@ -1,8 +1,8 @@
 //! Repeats the runs with several seeds, and prints their rows.
 
-use crate::library::{Case, Library, Store};
+use crate::library::{Case, Library, Line, Store};
 use crate::ours::Plasmid;
-use crate::runs::{self, Load, Run};
+use crate::runs::{self, Guest, Load, Run};
 
 pub(crate) const CLUSTER: &[&str] = &[
     "Write, s",
@@ -21,6 +21,10 @@ pub(crate) const TRANSFER: &[&str] = &["1 MB, s", "10,000 own keys, s", "10,000 
 
 pub(crate) const STEADY: &[&str] =
     &["  Keys", "Writes/s", "Value", "Own, s", "Its KB/s", "Shared, s", "Its KB/s"];
+
+pub(crate) const LINKS: &[&str] = &["Link, kB/s", "Queue, ms", "State, KB", "Seconds", "Its KB"];
+
+pub(crate) const GUESTS: &[&str] = &["      The seventh member", "Median, s", "Nine in ten, s"];
 
 const CASE: &[&str] = &["Hosts", "Loss, %", "Budget", "Delay, ms", " Library"];
 const TRANSFER_SEEDS: u64 = 5;
@@ -82,9 +86,44 @@ pub(crate) fn transfer<L: Store>(case: Case) {
     let keys = |is_shared| {
         median((1..=TRANSFER_SEEDS).map(|seed| runs::many_keys::<L>(case, seed, is_shared)), 1)
     };
-    let megabyte = median((1..=TRANSFER_SEEDS).map(|seed| runs::megabyte::<L>(case, seed)), 1);
+    let large = |seed| runs::large::<L>(case, seed, Line::default(), 1_000_000).seconds;
+    let megabyte = median((1..=TRANSFER_SEEDS).map(large), 1);
     let shared = if L::HAS_SHARED_KEYS { keys(true) } else { "has none".into() };
     row::<L>(case, TRANSFER, &[megabyte, keys(false), shared]);
+}
+
+pub(crate) fn links<L: Store>(case: Case) {
+    for (speed, queue_ms, total) in [(100_000, 50, 1_000_000), (2_000, 5_000, 100_000)] {
+        let line = Line { speed: Some(speed), queue_ms: Some(queue_ms), delay_ms: 0 };
+        let run = |seed| runs::large::<L>(case, seed, line, total);
+        let runs = Vec::from_iter((1..=TRANSFER_SEEDS).map(run));
+        let figures = [
+            (speed / 1000).to_string(),
+            queue_ms.to_string(),
+            (total / 1000).to_string(),
+            median(runs.iter().map(|run| run.seconds), 1),
+            median(runs.iter().map(|run| run.bytes / 1e3), 0),
+        ];
+        row::<L>(case, LINKS, &figures);
+    }
+}
+
+pub(crate) fn guests(case: Case) {
+    let slow = Line { speed: Some(10_000), queue_ms: Some(5_000), delay_ms: 45 };
+    let far = Line { delay_ms: 145, ..Line::default() };
+    let guests = [
+        ("none", None),
+        ("10 kB/s, only reads", Some(Guest { line: slow, upload: None })),
+        ("10 kB/s, writes 100 KB", Some(Guest { line: slow, upload: Some(100_000) })),
+        ("150 ms away, writes 1 MB", Some(Guest { line: far, upload: Some(1_000_000) })),
+    ];
+    for (name, guest) in guests {
+        let load = Load { keys: 500, per_second: 100, value_len: 40 };
+        let (mut delays_s, _) = runs::steady(case, load, true, guest);
+        delays_s.sort_by(f64::total_cmp);
+        let [half, most] = [5, 9].map(|tenths| shown(delays_s[delays_s.len() * tenths / 10], 2));
+        row::<Plasmid>(case, GUESTS, &[name.into(), half, most]);
+    }
 }
 
 pub(crate) fn steady(case: Case) {
@@ -93,7 +132,7 @@ pub(crate) fn steady(case: Case) {
             let mut figures = vec![keys.to_string(), per_second.to_string(), value_len.to_string()];
             for is_shared in [false, true] {
                 let (delays_s, bytes) =
-                    runs::steady(case, Load { keys, per_second, value_len }, is_shared);
+                    runs::steady(case, Load { keys, per_second, value_len }, is_shared, None);
                 figures.extend([median(delays_s.into_iter(), 2), shown(bytes / 1e3, 0)]);
             }
             row::<Plasmid>(case, STEADY, &figures);
