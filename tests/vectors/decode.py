@@ -39,6 +39,7 @@ FILES = [
     "pushes",
     "rates",
     "sections",
+    "packets",
 ]
 
 
@@ -1044,6 +1045,40 @@ def check_rates(vector):
     assert after["allowed"] == (share(own, peer) if peer else 0), vector["name"]
 
 
+def decode_packet(data):
+    """Decode a packet of a channel into the format of packets.json."""
+    body, crc = data[:-4], data[-4:]
+    require(crc32c(body) == int.from_bytes(crc, "little"), "the checksum of a packet is wrong")
+    reader = Reader(body)
+    require(reader.byte() == 4, "the first byte is not 4")
+    packet = {"to": hex64(reader.u64())}
+    kind = reader.byte()
+    require(kind < 5, "the kind of a packet is unknown")
+    packet["kind"] = ["Open", "Accept", "Data", "Ack", "Close"][kind]
+    if kind < 2:
+        packet["id"] = hex64(reader.u64())
+        packet["bytes_per_second"] = reader.varint()
+        packet["round_trip"] = reader.varint()
+    elif kind == 2:
+        packet["serial"] = reader.varint()
+        packet["number"] = reader.varint()
+        packet["bytes"] = reader.rest.hex()
+    elif kind == 3:
+        packet["serial"] = reader.varint()
+        packet["next"] = reader.varint()
+        bits = int.from_bytes(reader.rest[:16], "little")
+        packet["later"] = [packet["next"] + bit for bit in range(128) if bits >> bit & 1]
+    return packet
+
+
+def check_packet(vector):
+    try:
+        found = decode_packet(bytes.fromhex(vector["hex"])), None
+    except Malformed as error:
+        found = None, str(error)
+    assert found == (vector["packet"], vector["rule"]), vector["name"]
+
+
 def check():
     directory = pathlib.Path(__file__).parent
     load = {name: json.loads((directory / f"{name}.json").read_text("utf-8")) for name in FILES}
@@ -1081,6 +1116,8 @@ def check():
         check_rates(vector)
     for vector in load["sections"]:
         check_section(vector)
+    for vector in load["packets"]:
+        check_packet(vector)
     print(json.dumps([len(vectors) for vectors in load.values()]))
 
 
