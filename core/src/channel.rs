@@ -26,8 +26,8 @@ use crate::channel::sender::Sender;
 use crate::channel::trip::Trip;
 use crate::wire::packet::{Body, Offer, Packet};
 
-/// A channel makes at least this many attempts without progress. It also outlasts as many round
-/// trips, and as many packets at the rate of its peer.
+/// A channel makes at least this many attempts without progress. Once it is open, it also outlasts
+/// as many round trips, and as many packets at the rate of its peer.
 const MIN_PATIENCE: u64 = 30;
 
 /// The longest round trip that an end assumes before it has measured one.
@@ -244,8 +244,8 @@ impl Channel {
 
     fn deadline(&self) -> u64 {
         let mut patience_ms = self.settings.timeout_ms;
-        // What a stranger has offered must not make this end wait longer.
-        if !matches!(self.stage, Stage::Accepting { .. }) {
+        // A stranger may have caused the estimates of a channel that is not open yet.
+        if self.is_open() {
             let step_ms = self.sender.trip().mean_ms().max(self.sender.packet_ms());
             patience_ms = patience_ms.max(MIN_PATIENCE * step_ms);
         }

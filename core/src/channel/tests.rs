@@ -184,7 +184,7 @@ fn a_sender_keeps_to_the_rate_of_its_peer() {
 
 #[test]
 fn an_end_sends_little_until_its_peer_has_shown_that_it_receives() {
-    let mut opener = Channel::open(1, LISTENER, 20, 100, SETTINGS, 0);
+    let mut opener = Channel::open(1, LISTENER, 2_000, 100, SETTINGS, 0);
     let mut acceptor = Channel::accept(2, opener.own, SETTINGS, 0);
     for (end, max_len) in [(&mut opener, 100), (&mut acceptor, 30)] {
         end.write(&[7; 10_000]);
