@@ -484,6 +484,7 @@ impl Gossiper {
             self.readiness.on_peer(Extensions::stage(message), self.now);
         }
         let Some(call) = &arrival.call else { return };
+        self.catch_up.on_answer(message.sender);
         if has_gossiper {
             self.members.meet(host.view(), message.sender.short, &call.callee.address, self.now);
         }

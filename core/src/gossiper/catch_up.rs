@@ -54,6 +54,8 @@ struct Connection {
     path: Path,
     channel: Channel,
     transfer: Transfer,
+    /// The nonce of the process to which this host has opened the channel.
+    listener: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -97,7 +99,7 @@ impl CatchUp {
         let settings = self.settings(&path);
         let channel = Channel::open(self.next_id(), sender.nonce, trip_ms, credit, settings, now);
         let transfer = Transfer::open(host, sender.short, goal, cells);
-        self.connections.push(Connection { path, channel, transfer });
+        self.connections.push(Connection { path, channel, transfer, listener: Some(sender.nonce) });
         true
     }
 
@@ -155,7 +157,8 @@ impl CatchUp {
         }
         let settings = self.settings(&path);
         let channel = Channel::accept(self.next_id(), offer, settings, now);
-        self.connections.push(Connection { path, channel, transfer: Transfer::accept(host) });
+        let transfer = Transfer::accept(host);
+        self.connections.push(Connection { path, channel, transfer, listener: None });
     }
 
     /// If the transfer `at` brings all updates of its peer too, returns the pull from that peer.
@@ -169,6 +172,13 @@ impl CatchUp {
         })
     }
 
+    /// Drops the channels to an earlier process of a peer that has answered a call.
+    pub(super) fn on_answer(&mut self, peer: Sender<'_>) {
+        self.connections.retain(|it| {
+            it.transfer.peer() != Some(peer.short) || it.listener.is_none_or(|it| it == peer.nonce)
+        });
+    }
+
     pub(super) fn clear(&mut self) {
         self.connections.clear();
     }
@@ -177,7 +187,7 @@ impl CatchUp {
     pub(super) fn transmit(&mut self, around: &mut Surroundings<'_>, outlet: &mut Outlet) {
         let now = around.now;
         self.connections.retain(|it| !it.channel.is_over(now));
-        for Connection { path, channel, transfer } in &mut self.connections {
+        for Connection { path, channel, transfer, .. } in &mut self.connections {
             transfer.feed(around, channel);
             while let Some(packet) = channel.next_signal(now) {
                 path.send(around.host, outlet, packet);

@@ -191,3 +191,17 @@ fn members_that_all_stop_at_once_do_not_wait_for_each_other() {
     run(net, 1_500);
     assert_eq!(net.running().count(), 0);
 }
+
+#[test]
+fn the_restart_of_a_peer_costs_a_leaving_member_no_failure_timeout() {
+    let net = &mut cluster(1, 2);
+    net.delay_ms = (50, 50);
+    fill(net, 1, 0..10_000);
+    leave(net, 1);
+    run(net, 600);
+    net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+    net.pump(0);
+    run(net, 7_000);
+    assert!(net.running().eq([0]));
+    assert_eq!(net.processes[0].host.view().shared_len(), 10_000);
+}
