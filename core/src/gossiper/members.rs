@@ -463,10 +463,12 @@ impl Members {
     }
 
     /// Whether the host has all that each live member had written when the host learned of it.
+    /// A compaction can have replaced these writes by later ones.
     pub(super) fn have_arrived(&self, view: &View) -> bool {
         self.live.iter().all(|short| {
             let first_horizon = self.all[short].first_horizon;
-            view.copies.at(*short).is_none_or(|copy| copy.reached() >= first_horizon)
+            let copy = view.copies.at(*short);
+            copy.is_none_or(|copy| copy.reached() >= first_horizon && copy.catch_up().is_none())
         })
     }
 

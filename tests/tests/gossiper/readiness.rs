@@ -100,3 +100,27 @@ fn a_newcomer_waits_for_a_large_value_that_is_always_rewritten() {
         panic!("the newcomer is not ready");
     });
 }
+
+#[test]
+fn a_newcomer_is_not_ready_without_the_keys_that_a_compaction_has_moved() {
+    const KEYS: usize = 1_000;
+    let write_all = |net: &mut super::Cluster| {
+        let host = &mut net.processes[0].host;
+        for key in 0..KEYS {
+            host.set(format!("k{key}").as_bytes(), &[7; 1_000]).expect("a write");
+        }
+        host.compact(None).expect("a present host");
+        net.pump(0);
+    };
+    for rewrite_ms in [200, 400, 600, 800] {
+        let net = &mut cluster(1, 1);
+        net.delay_ms = (50, 50);
+        write_all(net);
+        join(net, |_| {});
+        net.run(rewrite_ms);
+        write_all(net);
+        net.until(30_000, Member::is_ready).expect("readiness");
+        let count = net.processes[1].host.participant(b"h0").map(|it| it.len());
+        assert_eq!(count, Some(KEYS), "{rewrite_ms}");
+    }
+}
