@@ -8,8 +8,9 @@ use crate::gossiper::members::Members;
 use crate::gossiper::steps;
 use crate::host::Host;
 use crate::host::steps::Answer;
-use crate::round::lack::Lacks;
+use crate::round::lack::{Lack, Lacks};
 use crate::round::terms::{StreamTerms, Terms};
+use crate::state::view::View;
 use crate::wire::call::{Channels, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Kind;
@@ -58,6 +59,8 @@ pub(super) struct Round {
     pub(super) has_missed: bool,
     /// Whether this host has sent a replaced value, so that the peer could finish it.
     pub(super) has_sent_outdated: bool,
+    /// Whether the peer has lacked a part of this host's map that an earlier message has found.
+    pub(super) lacks_own_writes: bool,
 }
 
 #[derive(Debug, Default)]
@@ -67,6 +70,9 @@ pub(super) struct Session {
     has_refused: bool,
     sent_bytes: usize,
     undecoded_cells: Option<usize>,
+    /// The version of this host's map that the peer must reach, or 0. A compaction raises it if it
+    /// removes entries that the peer lacks, because only later ones then have these keys.
+    needed_version: u64,
 }
 
 impl Session {
@@ -135,9 +141,20 @@ impl Session {
         }
         self.round.has_sent_outdated |= answer.cx.may_lack_more;
         if !stream.is_pull && !peer.is_pulling {
+            self.follow_own_map(around.host.view(), &answer.lacks);
             self.round.lacks.add(mem::take(&mut answer.lacks), around.host.view().shared.newest());
         }
         Ok(answer)
+    }
+
+    fn follow_own_map(&mut self, view: &View, lacks: &[Lack]) {
+        let is_own = |lack: &&Lack| !lack.is_shared && lack.subject.0 == view.own_short();
+        let Some(lack) = lacks.iter().find(is_own) else { return };
+        let is_behind = lack.from < self.needed_version;
+        self.round.lacks_own_writes |= is_behind;
+        if self.needed_version == 0 || is_behind && lack.from < view.own().gc_version {
+            self.needed_version = lack.to;
+        }
     }
 
     fn terms(&self, around: &Surroundings<'_>, stream: StreamTerms) -> Terms {

@@ -165,20 +165,27 @@ impl Transfer {
             }
             (Goal::Confirm(claim), _) => claim,
         };
-        let refused = match offered {
-            _ if round.lacks.listed().is_empty() => Vec::new(),
-            Some(offered) => offered.refused(&round.lacks),
-            None if round.has_sent_outdated => return Some(Outcome::Unproven),
-            None => {
-                *offered = Some(round.lacks);
-                stream.gossip();
-                return None;
+        if offered.is_none() && !round.lacks.listed().is_empty() {
+            if round.has_sent_outdated {
+                return Some(Outcome::Unproven);
             }
-        };
-        let refuses = refused.into_iter().find(|short| is_own(host.view(), *short));
-        // The peer can also lack a value again because it gets its fragments from another host.
+            *offered = Some(round.lacks);
+            stream.gossip();
+            return None;
+        }
+        let offered = offered.take().unwrap_or_default();
+        let first_own = |all: Vec<ShortId>| all.into_iter().find(|it| is_own(host.view(), *it));
+        let refuses = first_own(offered.refused(&round.lacks));
         let has_refused = peer.channels.is_some_and(|section| section.has_refused);
-        if refuses.is_some() && !has_refused || !host.is_accepted_in(claim.generation) {
+        let is_proven = if refuses.is_some() {
+            // The peer can also lack a value again because it gets its fragments from another host.
+            has_refused
+        } else {
+            // A key that was written again may be the one that the peer has refused.
+            let may_refuse = first_own(offered.keys_lacked_again(&round.lacks)).is_some();
+            !round.lacks_own_writes && !(has_refused && may_refuse)
+        };
+        if !is_proven || !host.is_accepted_in(claim.generation) {
             return Some(Outcome::Unproven);
         }
         let id = peer.id.clone();

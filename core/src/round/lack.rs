@@ -1,6 +1,6 @@
 //! The updates that a peer lacks. If it still lacks one after a complete round, it has refused it.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::round::compare::Missing;
@@ -76,6 +76,16 @@ impl Lacks {
     /// All that was added and kept.
     pub fn listed(&self) -> &[Lack] {
         &self.listed
+    }
+
+    /// Returns the shared keys that the peer lacks both here and in `next`, in any versions.
+    pub(crate) fn keys_lacked_again(&self, next: &Lacks) -> Vec<ShortId> {
+        Vec::from_iter(self.keys().intersection(&next.keys()).copied())
+    }
+
+    fn keys(&self) -> BTreeSet<ShortId> {
+        let writes = self.listed.iter().filter(|lack| lack.is_shared && lack.from < lack.to);
+        writes.map(|lack| lack.subject.0).collect()
     }
 
     /// Returns the subjects that this round has offered, and that the peer still lacks in `next`.

@@ -162,3 +162,60 @@ fn a_host_with_a_file_shows_as_stopped_until_it_returns() {
     }
     std::fs::remove_dir_all(dir).expect("a directory");
 }
+
+/// Waits for all members, and repeats `write` at the first host every 50 ms meanwhile.
+fn wait_while(
+    net: &mut Network<Program>,
+    mut write: impl FnMut(&mut plasmid_core::Host, u64),
+) -> Result<bool, Error> {
+    let host = net.processes[0].0.host().clone();
+    host.change(|it| write(it, 0)).expect("it is open");
+    let waiting = host.begin_wait_seen_by(None, Quorum::default().all_peers())?;
+    for step in 1..=200 {
+        net.pump(0);
+        for _ in 0..5 {
+            net.run(10);
+            if waiting.wait_or_signal(Some(Duration::ZERO))? {
+                return Ok(true);
+            }
+        }
+        host.change(|it| write(it, step)).expect("it is open");
+    }
+    Ok(false)
+}
+
+#[test]
+fn rewrites_do_not_hide_that_a_member_refuses_a_key() {
+    let net = &mut cluster_with(1, |at| {
+        let mut config = Config::default();
+        config.limits.value_bytes = if at == 3 { 100 } else { 100_000 };
+        config
+    });
+    net.delay_ms = (50, 50);
+    let result = wait_while(net, |host, step| {
+        host.set_shared(b"large", &[step as u8; 5_000], None).expect("a write");
+    });
+    assert!(result != Ok(true));
+}
+
+#[test]
+fn a_wait_outlasts_a_compaction_that_removes_what_a_member_still_lacks() {
+    const KEYS: usize = 1_000;
+    for rewrite_step in [4, 8, 12, 16] {
+        let net = &mut cluster(1);
+        net.delay_ms = (50, 50);
+        let result = wait_while(net, |host, step| {
+            if step == 0 || step == rewrite_step {
+                for key in 0..KEYS {
+                    host.set(&name(key), &[step as u8; 1_000]).expect("a write");
+                }
+                host.compact(None).expect("a present host");
+            }
+        });
+        assert_eq!(result, Ok(true));
+        for Program(gossiper) in &net.processes {
+            let count = |it: &plasmid_core::Host| it.participant(b"h0").map(|it| it.len());
+            assert_eq!(gossiper.host().read(count), Ok(Some(KEYS)), "{rewrite_step}");
+        }
+    }
+}
