@@ -182,8 +182,9 @@ impl Transfer {
             has_refused
         } else {
             // A key that was written again may be the one that the peer has refused.
-            let may_refuse = first_own(offered.keys_lacked_again(&round.lacks)).is_some();
-            !round.lacks_own_writes && !(has_refused && may_refuse)
+            let lacks_again = first_own(offered.keys_lacked_again(&round.lacks)).is_some();
+            let may_refuse = has_refused && lacks_again;
+            !round.lacks_own_writes && !may_refuse
         };
         if !is_proven || !host.is_accepted_in(claim.generation) {
             return Some(Outcome::Unproven);
