@@ -80,7 +80,7 @@ pub fn gossiper(input: &[u8]) {
     gossiper::run(&mut Choices::given(input), 200);
 }
 
-/// Generates the fate of the datagrams between two gossipers from `input`.
+/// Lets `input` decide which datagrams between two gossipers are lost, late, repeated or copied.
 pub fn channel(input: &[u8]) {
     channel::run(&mut Choices::given(input), 2_000);
 }
