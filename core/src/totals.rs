@@ -367,7 +367,10 @@ impl Totals {
         let Some(ended) = ended.map(|it| it.id) else { return Ok(()) };
         Limit::Version.check(clear.before, 0, MAX_VERSION)?;
         let known = self.store.index.clears().get(&whole, reach).unwrap_or(clear);
-        clear.keep_ms = clear.keep_ms.max(known.keep_ms).min(MAX_VERSION);
+        // A wrong clock can have put `before` into the future. A host that forgot the clear until
+        // then would open windows below it, and a host that still has the clear would end them.
+        let reached_ms = clear.before.saturating_sub(GRACE_MS);
+        clear.keep_ms = clear.keep_ms.max(known.keep_ms).max(reached_ms).min(MAX_VERSION);
         let new = (Name { whole: &whole, prefix_len: prefix.len() }, Fact::Clear(clear));
         match self.store.put(data, self.pack_slot(data), new, Some(ended)) {
             // A full host must still be able to clear, so the clear replaces one of the records.

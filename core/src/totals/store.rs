@@ -7,7 +7,7 @@
 //! next compaction keeps only one copy.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -43,6 +43,8 @@ pub(super) struct Store {
     pub(super) index: Index,
     packs: Packs,
     prefixes: Vec<Box<[u8]>>,
+    /// The slots into which this process has written its adds and clears.
+    used_slots: BTreeSet<u64>,
 }
 
 impl Store {
@@ -83,8 +85,12 @@ impl Store {
     ///
     /// This module lets each pack expire with its last record, and drops a record only if another
     /// pack has it. A write with any other expiry time is foreign: it comes from a program, so no
-    /// other pack will bring the dropped records. The same can be true of a process that reuses the
-    /// keys of its predecessor, because it may not have seen them.
+    /// other pack will bring the dropped records. A write also counts as foreign if its writer may
+    /// not have seen the records that it drops:
+    ///
+    /// * A process that reuses the keys of its predecessor may lack the predecessor's last packs.
+    /// * A peer that compacts a pack of this process may lack the last adds. Perhaps no other host
+    ///   has them, and this process can end before its next upkeep.
     ///
     /// All hosts restore the pack under the same key. So only one pack results, and it replaces the
     /// foreign write on disk too.
@@ -99,9 +105,15 @@ impl Store {
         let pack = self.packs.peek(prefix, number);
         let dropped = self.unpacked(left_out);
         let now_ms = data.state.shared().now_ms();
-        let is_takeover =
-            pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &dropped, now_ms));
-        let verdict = judge(data, key, pack, is_takeover);
+        let mut live = dropped.clone();
+        live.retain(|it| now_ms + GRACE_MS < it.fact.expiry_ms());
+        let key_slot = number >> PLACE_BITS;
+        let may_be_unseen = if key_slot == slot || self.used_slots.contains(&key_slot) {
+            !live.is_empty()
+        } else {
+            pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &live))
+        };
+        let verdict = judge(data, key, pack, may_be_unseen);
         if verdict == Verdict::Safe {
             return Ok(());
         }
@@ -119,7 +131,7 @@ impl Store {
             records.extend(pack.needed(&self.index.records));
         }
         if records.iter().all(|it| it.whole.starts_with(prefix)) {
-            let mut writer = self.writer(data, prefix, number >> PLACE_BITS);
+            let mut writer = self.writer(data, prefix, key_slot);
             if let [draft] = &mut writer.drafts(records.clone())[..] {
                 // Mark this write as foreign too, so that a host with newer records restores them.
                 draft.make_foreign();
@@ -138,6 +150,7 @@ impl Store {
         replaces: Option<RecordId>,
     ) -> Result<(), Error> {
         let prefix = self.prefix_for(name);
+        self.used_slots.insert(slot);
         self.writer(data, prefix, slot).put(name.whole, &fact, replaces)
     }
 
@@ -270,7 +283,7 @@ enum Verdict {
 
 /// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
 /// it has any.
-fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Verdict {
+fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, may_be_unseen: bool) -> Verdict {
     let Some(held) = data.state.shared_map.writes.newest(data.state.view.shared(), key) else {
         return Verdict::Safe;
     };
@@ -288,7 +301,7 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Ver
         return Verdict::Safe;
     }
     let usual_ms = pack.map_or(0, |it| it.last_expiry_ms).clamp(1, MAX_VERSION);
-    if write.end_ms == usual_ms && !is_takeover {
+    if write.end_ms == usual_ms && !may_be_unseen {
         Verdict::Safe
     } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
         Verdict::EndsEarly
@@ -297,14 +310,13 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Ver
     }
 }
 
-/// Whether a pack has only the shares of one process, and has `dropped` live records of another.
-fn is_takeover(pack: &Pack, records: &Records, dropped: &[Arc<Record>], now_ms: u64) -> bool {
+/// Whether a pack has only the shares of one process, and has `dropped` records of another.
+fn is_takeover(pack: &Pack, records: &Records, dropped: &[Arc<Record>]) -> bool {
     let process_of = |record: &Record| record.share().map(Share::process);
     let Some(process) = pack.needed(records).next().and_then(|first| process_of(&first)) else {
         return false;
     };
-    let mut live = dropped.iter().filter(|it| now_ms + GRACE_MS < it.fact.expiry_ms());
-    live.any(|it| process_of(it) != Some(process))
+    dropped.iter().any(|it| process_of(it) != Some(process))
         && pack.needed(records).all(|it| process_of(&it) == Some(process))
 }
 

@@ -337,13 +337,14 @@ fn the_upkeep_keeps_a_late_share_until_its_successor_is_written_again() {
 
 /// The new pack is usually still under way.
 #[test]
-fn a_share_that_the_upkeep_has_moved_is_written_again_only_after_a_while() {
-    let mut a = host("a");
-    add(&mut a, 7);
+fn a_peer_writes_a_share_that_the_upkeep_has_moved_again_only_after_a_while() {
+    let (mut a, mut writer) = (host("a"), host("b"));
+    add(&mut writer, 7);
+    sync(&mut a, &mut writer);
     let key = pack(&a).0;
     receive_write(&mut a, &key, None, time_ms(1), UPKEEP_END_MS);
     assert_eq!(a.view().shared_len(), 0);
-    wait(&mut a, 1..20);
+    wait(&mut a, 1..30);
     assert_eq!(stored(&a), 7);
 }
 

@@ -302,8 +302,9 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
 
 #[test]
 fn deletes_of_packs_do_not_postpone_a_repair() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", DAY);
+    let world = &mut after_an_add(2, Storage::Memory, DAY);
+    // The process that has made the add would restore its pack at once.
+    lives::wipe_and_evict(world, 0);
     let others = [1, 2, 3, 4, 5].map(|number| format!("hits/#800000000000000{number}"));
     for other in &others {
         world[1].set_shared(other.as_bytes(), b"0", None).expect("room");
@@ -337,4 +338,42 @@ fn a_share_survives_a_successor_that_overwrites_its_pack_unseen() {
     world.tick(1);
     lives::settle(world, 0);
     assert_eq!(world.machines[2].host.read(total_and_shares).0, Ok(0b101));
+}
+
+/// The peer has compacted an older version of the pack, and its delete wins over the last add.
+#[test]
+fn an_add_survives_a_compaction_that_arrives_after_its_process_has_left() {
+    for has_met_first in [false, true] {
+        let world = &mut hosts(1);
+        lives::join(world, 0);
+        if has_met_first {
+            lives::meet(world, 0, 1);
+        }
+        add_to(world, 0, "alice", DAY);
+        lives::join(world, 0);
+        steps::leave(world, 0);
+        delete_pack(world, 0, UPKEEP_END_MS);
+        lives::meet(world, 0, 1);
+        assert_eq!(world[1].total(b"hits/", b"alice"), Ok(1));
+    }
+}
+
+#[test]
+fn a_clear_that_follows_one_from_a_fast_clock_ends_no_later_total() {
+    let world = &mut hosts(2);
+    set_clock(world, 0, 3_600_000);
+    add_to(world, 0, "bob", MINUTE);
+    world.call(0, Call::Clear(None));
+    lives::meet(world, 0, 1);
+    set_clock(world, 0, -20_000);
+    add_to(world, 1, "alice", MINUTE);
+    world.call(1, Call::Clear(Some("alice")));
+    lives::meet(world, 0, 1);
+    // The cleared total has now expired by the second clock, but not by the first.
+    for _ in 0..70 {
+        world.advance(1_000);
+    }
+    add_to(world, 1, "alice", DAY);
+    lives::settle(world, 0);
+    assert_eq!(world[1].total(b"hits/", b"alice"), Ok(4));
 }

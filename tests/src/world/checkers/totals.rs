@@ -29,7 +29,8 @@ const BYTES_PER_MACHINE: usize = 300;
 ///   counts every add that any running process has counted.
 /// * The keys of totals grow only with the numbers of totals and of machines. A process is a new
 ///   machine unless it has a durable file. It also starts new shares when its id or clock changes.
-/// * No key has a total that has ended a minute ago, by all clocks.
+/// * No key has a total that has ended a minute ago, by all clocks. A clear can stay until all
+///   clocks have reached the time of the latest add.
 #[derive(Default)]
 pub struct Totals {
     allows_wrong_ends: bool,
@@ -142,7 +143,9 @@ impl Totals {
             }
             let owed = total.processes[&at].counted & !total.maybe_gone(world);
             (0..owed.count_ones()).for_each(|_| world.count("settled adds that must count"));
-            if total.history.ended(slowest_ms - 60_000) != total.history.all() {
+            let past_ms = slowest_ms - 60_000;
+            let has_recent_clear = total.history.clears.iter().any(|it| past_ms < it.newest_ms);
+            if has_recent_clear || total.history.ended(past_ms) != total.history.all() {
                 kept += 1;
             } else {
                 let has_it =
