@@ -15,6 +15,10 @@ use plasmid_tests::seeds::first_seed;
 /// The process that restores a host.
 const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
 
+/// A host without a clock withholds later writes at first. Each message raises its limit, so it can
+/// have accepted a forged one before its restart. The time is in the year 2108.
+const FIRST_LIMIT_MS: u64 = (1 << 42) - 1 - 365 * 24 * 3_600_000;
+
 /// Creates a host with varied state by delivering seed messages and random messages.
 fn populated_host(pick: &mut Choices) -> Host {
     let mut host = host::target(pick);
@@ -49,6 +53,7 @@ fn a_snapshot_contains_everything(runs: u64) {
         after.copies.retain(|id, _| before.copies.contains_key(id));
         for dump in [&mut before, &mut after] {
             dump.copies.remove(OWN);
+            dump.shared.retain(|_, (version, _)| *version >> 18 <= FIRST_LIMIT_MS);
             dump.copies.retain(|_, copy| copy.max_version > 0 || copy.status != Status::Present);
         }
         assert_eq!(after, before);
