@@ -159,6 +159,7 @@ fn a_transfer_takes_about_as_long_as_its_link_needs_and_repeats_only_what_is_los
         (Link { loss: 0.2, ..GOOD }, 1_000_000, 3_000, 140),
         (Link { loss: 0.3, ..GOOD }, 1_000_000, 5_000, 165),
         (short_queue, 1_000_000, 11_000, 125),
+        (Link { delay_ms: 100, ..short_queue }, 1_000_000, 13_000, 120),
         (no_queue, 1_000_000, 600, 125),
         (slow, 100_000, 54_000, 105),
     ];

@@ -5,7 +5,7 @@
 //! queue. The window keeps a few segments in that queue, so the link is busy and pings still pass.
 
 /// The window of a new channel.
-const FIRST: u64 = 4;
+pub(super) const FIRST: u64 = 4;
 
 /// The number of segments that may wait in a queue.
 const MAX_QUEUED: u64 = 2;
@@ -90,7 +90,11 @@ impl Window {
         self.judge_losses();
     }
 
+    /// A loss at a queue probably means that the queue is full, however short it is.
     pub(super) fn on_lost(&mut self) {
+        if self.queued > 0 {
+            self.shrink_to(self.size - 1);
+        }
         self.lost += 1;
         self.judge_losses();
     }
