@@ -33,6 +33,9 @@ const MIN_PATIENCE: u64 = 30;
 /// The longest round trip that an end assumes before it has measured one.
 const MAX_FIRST_TRIP_MS: u64 = 60_000;
 
+/// After this many segments, their mean distance shows the speed of a channel, and not its start.
+const MIN_TIMED_SEGMENTS: u64 = 16;
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Settings {
     /// The size of the largest packet.
@@ -238,8 +241,22 @@ impl Channel {
     /// How long the channel needs to bring a packet: the longest of a round trip, the mean time
     /// between two segments, and the time since the last one.
     pub(crate) fn delay_ms(&self, now: u64) -> u64 {
-        let mean_ms = (now - self.started_at) / (self.receiver.count() + 1);
-        self.sender.trip().mean_ms().max(mean_ms).max(now - self.progress_at)
+        self.sender.trip().mean_ms().max(self.gap_ms(now)).max(now - self.progress_at)
+    }
+
+    /// How long the channel needs to bring as much as a new one brings in its first round trip. It
+    /// does not count the time that this end's own limit takes. 0 until enough has arrived.
+    pub(crate) fn first_window_ms(&self, now: u64) -> u64 {
+        if self.receiver.count() < MIN_TIMED_SEGMENTS {
+            return 0;
+        }
+        let Settings { packet_bytes, bytes_per_second, .. } = self.settings;
+        let own_ms = (1000 * packet_bytes as u64).checked_div(bytes_per_second).unwrap_or(0);
+        window::FIRST * self.gap_ms(now).saturating_sub(own_ms)
+    }
+
+    fn gap_ms(&self, now: u64) -> u64 {
+        (now - self.started_at) / (self.receiver.count() + 1)
     }
 
     fn deadline(&self) -> u64 {

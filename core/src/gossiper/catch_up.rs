@@ -248,10 +248,10 @@ impl CatchUp {
         transfers.any(|it| it.peer() == Some(peer) && matches!(it.goal(), Some(Goal::Confirm(_))))
     }
 
-    /// For each pull, how long it needs to bring a packet.
+    /// For each pull, how long it needs for what a new one would bring in a round trip.
     pub(super) fn pull_delays_ms(&self, now: u64) -> impl Iterator<Item = u64> {
         let pulls = self.opened().filter(|it| matches!(it.transfer.goal(), Some(Goal::Pull)));
-        pulls.map(move |it| it.channel.delay_ms(now))
+        pulls.map(move |it| it.channel.delay_ms(now).max(it.channel.first_window_ms(now)))
     }
 
     fn opened(&self) -> impl Iterator<Item = &Connection> {

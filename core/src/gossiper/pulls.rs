@@ -10,7 +10,7 @@ use crate::wire::short::ShortId;
 /// The most pulls that run at a time, and the most that wait.
 const MAX_PULLS: usize = 8;
 
-/// A pull is slow if it needs this much more than two round trips to another peer for a packet.
+/// A pull is slow if it needs this much more than twice the time of a pull from another peer.
 const SLOW_MARGIN_MS: u64 = 10;
 
 /// The pulls that are under way, in datagrams or on channels.

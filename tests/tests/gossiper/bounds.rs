@@ -185,6 +185,21 @@ fn other_members_do_not_delay_the_writes_between_good_links(runs: u64) {
     });
 }
 
+/// Its link is too fast to look slow by its round trips, and needs ten seconds for the value.
+#[test]
+fn a_long_upload_does_not_keep_its_receiver_from_other_writes() {
+    let line = Line { speed: Some(100_000), queue_ms: 50, is_declared: true, ..Line::default() };
+    for seed in 0..4 {
+        let net = &mut servers(seed, 500);
+        line.connect(net, SERVERS);
+        join(net, |it| line.declare(it));
+        net.run(20_000);
+        share(net, SERVERS, "log", &vec![7; 1_000_000]);
+        let ms = write_steadily(net, seed, 500, 20);
+        assert!(ms <= 900, "{ms} ms");
+    }
+}
+
 #[test]
 fn a_member_with_a_slow_link_uploads_a_value_about_once() {
     seeds(4, |seed| {
