@@ -426,7 +426,7 @@ impl Gossiper {
             None => self.on_request(host, message, &mut terms),
         }
         terms.stage = self.readiness.stage();
-        terms.channels = steps::channels(host, false);
+        terms.accepts_channels = stays(host);
         let (mut answer, _) = steps::take(host, &mut self.members, message, &terms, self.now);
         if message.sender.short == host.view().own_short() {
             return self.on_own_id(host, arrival, &answer);
@@ -622,7 +622,7 @@ impl Gossiper {
         let message = &arrival.message;
         let is_answer = arrival.call.is_some() && message.kind == Kind::SynAck;
         // An update that the host refuses would come again on the channel, and in full.
-        if !is_answer || Extensions::channels(message).is_none() || answer.cx.has_skipped {
+        if !is_answer || !Extensions::accepts_channels(message) || answer.cx.has_skipped {
             return false;
         }
         // A peer that is still loading differs in much, and rarely has anything new.
@@ -888,7 +888,7 @@ impl Gossiper {
             };
             terms.call = Some(attempt.section);
             terms.stage = self.readiness.stage();
-            terms.channels = steps::channels(host, false);
+            terms.accepts_channels = stays(host);
             terms.stream.is_pull = attempt.purpose != Purpose::Confirm
                 && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
             let datagram = if attempt.purpose == Purpose::Confirm

@@ -438,6 +438,11 @@ impl Exchange {
 
 #[doc(hidden)]
 impl Terms {
+    /// Lets the message say whether this host has lately skipped an update on the stream.
+    pub const fn set_skipped(&mut self, has_skipped: bool) {
+        self.has_skipped = has_skipped;
+    }
+
     /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.
     pub fn is_push(&self, message: &Message<'_>) -> bool {
         matches!(self.push_in(message), Ok(Some(_)))
@@ -451,9 +456,27 @@ impl Answer {
         self.cx.own.map(|(generation, _)| generation)
     }
 
+    /// Whether the host has skipped an update of the received message.
+    pub const fn has_skipped(&self) -> bool {
+        self.cx.has_skipped
+    }
+
     /// Takes the updates that the received message has shown the peer of a stream to lack.
     pub fn take_lacks(&mut self) -> Vec<Lack> {
         core::mem::take(&mut self.lacks)
+    }
+}
+
+impl Lacks {
+    /// Records whether the peer's message has said that the peer has skipped an update.
+    pub const fn note_skips(&mut self, answer: &Answer) {
+        self.has_peer_skipped |= answer.has_peer_skipped;
+    }
+
+    /// Whether `peer` may lack a write of `host` that this round has offered, although the round
+    /// `next` shows no refusal of it.
+    pub fn doubt_own_writes(&self, next: &Lacks, host: &Host, peer: &[u8]) -> bool {
+        self.leave_doubt(next, host.view(), host.acked_version(peer).unwrap_or(0))
     }
 }
 

@@ -94,10 +94,11 @@ impl Host {
         self.terms(|_| ())?;
         let mut failure = None;
         let mut respond = |message: &[u8], terms: StreamTerms| {
-            let answer = self.terms_and_position(terms).and_then(|(terms, position)| {
+            let answer = self.terms_and_position(terms).and_then(|(mut terms, position)| {
+                terms.set_skipped(delivery.has_skipped());
                 let mut answer =
                     self.respond(message, terms, |message| delivery.set_peer(message))?;
-                delivery.arrivals.add(&answer);
+                delivery.note_arrival(&answer);
                 // Only rounds show what the peer holds. A push answers no message of this host.
                 if !answer.is_for_push() {
                     delivery.start_round(position);
@@ -203,7 +204,8 @@ impl Stream {
         let Stream { host, stream, delivery } = self;
         let host = &*host;
         stream.transmit_with(max, |terms| {
-            let (terms, position) = host.terms_and_position(terms)?;
+            let (mut terms, position) = host.terms_and_position(terms)?;
+            terms.set_skipped(delivery.has_skipped());
             delivery.start_round(position);
             host.build_syn(&terms)
         })

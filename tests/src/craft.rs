@@ -74,6 +74,8 @@ pub mod tag {
     pub const FAILED: u64 = 62;
     /// The sender is a gossiper that accepts channels.
     pub const CHANNELS: u64 = 64;
+    /// The sender has lately skipped an update on a stream.
+    pub const SKIPPED: u64 = 66;
 }
 
 /// The version that stands for an eviction.

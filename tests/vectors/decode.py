@@ -21,6 +21,7 @@ PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
 LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
 LASTING, UNHEARD, SWEPT, CALL, AGES, PART, STAGE, FAILED = 48, 50, 52, 54, 56, 58, 60, 62
 CHANNELS = 64
+SKIPPED = 66
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -994,7 +995,8 @@ LENIENT = {
     PART: decode_part,
     STAGE: lambda reader, _: {"has_searched": reader.rest[:1] == b"\1"},
     FAILED: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
-    CHANNELS: lambda reader, _: {"has_refused": reader.rest[:1] != b"" and reader.rest[0] & 1 == 1},
+    CHANNELS: lambda _reader, _message: {},
+    SKIPPED: lambda _reader, _message: {},
 }
 
 

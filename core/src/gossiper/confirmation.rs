@@ -125,7 +125,7 @@ impl Confirmations {
         if !host.is_accepted_in(generation) {
             return Next::Nothing;
         }
-        if lacks > 0 && Extensions::channels(answer).is_some() {
+        if lacks > 0 && Extensions::accepts_channels(answer) {
             return Next::Channel(claim);
         }
         if !request.pages.on_answer(host.view(), answer, lacks.into()) {

@@ -74,7 +74,7 @@ impl Readiness {
             None if has_compared_all(answer) => self.on_complete_round(stage, now),
             // A busy peer without channels may differ too much for any one round. The host then
             // compares range by range. These ranges can repeat, so each counts half.
-            Some(swept) if Extensions::channels(answer).is_none() && self.is_source(stage, now) => {
+            Some(swept) if !Extensions::accepts_channels(answer) && self.is_source(stage, now) => {
                 self.left = self.left.saturating_sub(swept.next.wrapping_sub(swept.first) / 2);
             }
             _ => {}

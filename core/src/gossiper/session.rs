@@ -8,10 +8,9 @@ use crate::gossiper::members::Members;
 use crate::gossiper::steps;
 use crate::host::Host;
 use crate::host::steps::Answer;
-use crate::round::lack::{Lack, Lacks};
+use crate::round::lack::Lacks;
 use crate::round::terms::{StreamTerms, Terms};
-use crate::state::view::View;
-use crate::wire::call::{Channels, Stage};
+use crate::wire::call::Stage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
@@ -45,8 +44,8 @@ pub(super) struct Peer {
     pub(super) stage: Stage,
     /// Whether it has opened the channel only to receive.
     pub(super) is_pulling: bool,
-    /// The section of its last message. `None` if it is going.
-    pub(super) channels: Option<Channels>,
+    /// Whether it stays in the cluster, by its last message.
+    pub(super) stays: bool,
 }
 
 /// What the present round has shown.
@@ -59,8 +58,6 @@ pub(super) struct Round {
     pub(super) has_missed: bool,
     /// Whether this host has sent a replaced value, so that the peer could finish it.
     pub(super) has_sent_outdated: bool,
-    /// Whether the peer has lacked a part of this host's map that an earlier message has found.
-    pub(super) lacks_own_writes: bool,
 }
 
 #[derive(Debug, Default)]
@@ -70,9 +67,6 @@ pub(super) struct Session {
     has_refused: bool,
     sent_bytes: usize,
     undecoded_cells: Option<usize>,
-    /// The version of this host's map that the peer must reach, or 0. A compaction raises it if it
-    /// removes entries that the peer lacks, because only later ones then have these keys.
-    needed_version: u64,
 }
 
 impl Session {
@@ -121,9 +115,9 @@ impl Session {
             generation: message.sender.generation,
             stage: Extensions::stage(&message),
             is_pulling: message.pull,
-            channels: None,
+            stays: false,
         });
-        peer.channels = Extensions::channels(&message);
+        peer.stays = Extensions::accepts_channels(&message);
         self.has_refused |= has_refused;
         self.sent_bytes += answer.message.as_ref().map_or(0, Vec::len);
         // A round passes over a value whose fragment is no news, although another peer may only
@@ -141,26 +135,17 @@ impl Session {
         }
         self.round.has_sent_outdated |= answer.cx.may_lack_more;
         if !stream.is_pull && !peer.is_pulling {
-            self.follow_own_map(around.host.view(), &answer.lacks);
             self.round.lacks.add(mem::take(&mut answer.lacks), around.host.view().shared.newest());
+            self.round.lacks.has_peer_skipped |= answer.has_peer_skipped;
         }
         Ok(answer)
-    }
-
-    fn follow_own_map(&mut self, view: &View, lacks: &[Lack]) {
-        let is_own = |lack: &&Lack| !lack.is_shared && lack.subject.0 == view.own_short();
-        let Some(lack) = lacks.iter().find(is_own) else { return };
-        let is_behind = lack.from < self.needed_version;
-        self.round.lacks_own_writes |= is_behind;
-        if self.needed_version == 0 || is_behind && lack.from < view.own().gc_version {
-            self.needed_version = lack.to;
-        }
     }
 
     fn terms(&self, around: &Surroundings<'_>, stream: StreamTerms) -> Terms {
         let mut terms = around.host.view().channel_terms(stream);
         terms.stage = around.stage;
-        terms.channels = steps::channels(around.host, self.has_refused);
+        terms.accepts_channels = steps::stays(around.host);
+        terms.has_skipped = self.has_refused;
         terms
     }
 }

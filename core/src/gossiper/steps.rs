@@ -8,18 +8,13 @@ use crate::host::protocol::take_steps;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::wire::call::{CallSection, Channels};
+use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 
 /// Whether the host has neither left nor stopped. Otherwise it confirms nobody's state.
 pub(super) fn stays(host: &Host) -> bool {
     host.view().own().is_running() && !host.has_stopped
-}
-
-/// The section `channels` of the host's messages.
-pub(super) fn channels(host: &Host, has_refused: bool) -> Option<Channels> {
-    stays(host).then_some(Channels { has_refused })
 }
 
 /// Removes the updates from a message for a closed host, which would acknowledge them although it

@@ -4,7 +4,6 @@
 //! offered the peer all that it had. If the peer lacked nothing, it holds that state. Otherwise the
 //! next round decides: the peer has refused what it lacks again, and holds the rest.
 
-use alloc::vec::Vec;
 use core::convert::Infallible;
 
 use crate::channel::Channel;
@@ -12,8 +11,7 @@ use crate::error::Error;
 use crate::gossiper::confirmation::{Claim, Confirmation};
 use crate::gossiper::session::{Round, Session, Surroundings};
 use crate::host::Host;
-use crate::round::lack::Lacks;
-use crate::state::view::View;
+use crate::round::lack::{Lacks, is_own};
 use crate::stream::{Exchange, Mode, Rounds, Stream};
 use crate::wire::call::Stage;
 use crate::wire::packet::Body;
@@ -157,13 +155,13 @@ impl Transfer {
     fn judge(&mut self, host: &Host, round: Round) -> Option<Outcome> {
         let End::Initiator { stream, goal, offered, .. } = &mut self.end else { return None };
         let peer = self.session.peer()?;
-        let claim = match (*goal, peer.channels) {
-            (_, None) => return Some(Outcome::Unproven),
-            (Goal::Pull, _) if round.has_missed => return Some(Outcome::Unproven),
-            (Goal::Pull, _) => {
+        let claim = match *goal {
+            _ if !peer.stays => return Some(Outcome::Unproven),
+            Goal::Pull if round.has_missed => return Some(Outcome::Unproven),
+            Goal::Pull => {
                 return Some(Outcome::CaughtUp { stage: peer.stage, updates: round.updates });
             }
-            (Goal::Confirm(claim), _) => claim,
+            Goal::Confirm(claim) => claim,
         };
         if offered.is_none() && !round.lacks.listed().is_empty() {
             if round.has_sent_outdated {
@@ -174,17 +172,13 @@ impl Transfer {
             return None;
         }
         let offered = offered.take().unwrap_or_default();
-        let first_own = |all: Vec<ShortId>| all.into_iter().find(|it| is_own(host.view(), *it));
-        let refuses = first_own(offered.refused(&round.lacks));
-        let has_refused = peer.channels.is_some_and(|section| section.has_refused);
+        let refuses = offered.refused(&round.lacks).into_iter().find(|it| is_own(host.view(), *it));
         let is_proven = if refuses.is_some() {
             // The peer can also lack a value again because it gets its fragments from another host.
-            has_refused
+            round.lacks.has_peer_skipped
         } else {
-            // A key that was written again may be the one that the peer has refused.
-            let lacks_again = first_own(offered.keys_lacked_again(&round.lacks)).is_some();
-            let may_refuse = has_refused && lacks_again;
-            !round.lacks_own_writes && !may_refuse
+            let acked = host.acked_version(&peer.id).unwrap_or(0);
+            !offered.leave_doubt(&round.lacks, host.view(), acked)
         };
         if !is_proven || !host.is_accepted_in(claim.generation) {
             return Some(Outcome::Unproven);
@@ -193,9 +187,4 @@ impl Transfer {
         let ticket = claim.ticket;
         Some(Outcome::Confirmed(Confirmation { id, generation: peer.generation, ticket, refuses }))
     }
-}
-
-fn is_own(view: &View, short: ShortId) -> bool {
-    let write = view.held(short).and_then(|held| held.write());
-    short == view.own_short() || write.is_some_and(|write| write.writer == view.id())
 }

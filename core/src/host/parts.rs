@@ -212,7 +212,8 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
         scope: if terms.policy.allows_scope { view.own_scope.as_ref() } else { None },
         call: terms.call,
-        channels: terms.channels,
+        accepts_channels: terms.accepts_channels,
+        has_skipped: terms.has_skipped,
         stage: terms.stage,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
@@ -248,6 +249,7 @@ pub(super) fn extend_answer<'a>(
     let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
     if terms.policy.has_session {
         answer.features = Extensions::features(message).unwrap_or_default();
+        answer.has_peer_skipped = Extensions::has_skipped(message);
         answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
             answer.lacks = found.missing.iter().filter_map(Lack::of).collect();
@@ -267,7 +269,7 @@ pub(super) fn extend_answer<'a>(
     }
     // The gossipers that send one of these sections also read the section `failed`.
     let takes_verdicts =
-        Extensions::channels(message).is_some() || Extensions::stage(message) != Stage::Ready;
+        Extensions::accepts_channels(message) || Extensions::stage(message) != Stage::Ready;
     if !terms.policy.has_session && (takes_verdicts || Extensions::call(message).is_some()) {
         let count = found.missing.len();
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);

@@ -75,6 +75,8 @@ pub struct Answer {
     /// The updates that the received message has shown the peer to lack. For a datagram, these are
     /// only the forgotten deletes.
     pub(crate) lacks: Vec<Lack>,
+    /// Whether the peer of a stream has lately skipped an update.
+    pub(crate) has_peer_skipped: bool,
 }
 
 impl Answer {

@@ -64,10 +64,13 @@ impl Acks {
         known.heard_us = copies.senders.ticked.uptime_us;
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
-        if known.generation == generation
-            && let Some((generation, version)) = holds
-        {
-            known.holds = known.holds.max((generation + 1, version));
+        let Some(holds) = holds.filter(|_| known.generation == generation) else { return };
+        // If a compaction has removed entries that the peer lacked, only later entries have their
+        // keys. So the peer's version proves nothing until it has all that it knows to exist.
+        let before = if known.holds.0 == issued.0 + 1 { known.holds.1 } else { 0 };
+        let is_complete = holds == issued || message.acked.is_some_and(|it| it.is_complete());
+        if is_complete || copies.own().gc_version <= before {
+            known.holds = known.holds.max((holds.0 + 1, holds.1));
         }
     }
 

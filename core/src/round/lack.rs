@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
+use crate::state::view::View;
 use crate::wire::bounds::EVICTED;
 use crate::wire::ledger::Objection;
 use crate::wire::short::ShortId;
@@ -55,6 +56,8 @@ pub struct Lacks {
     /// Of the shared writes after `newest`, only the first is listed.
     listed: Vec<Lack>,
     has_later_write: bool,
+    /// Whether the peer has said that it has skipped an update.
+    pub(crate) has_peer_skipped: bool,
 }
 
 impl Lacks {
@@ -78,9 +81,23 @@ impl Lacks {
         &self.listed
     }
 
-    /// Returns the shared keys that the peer lacks both here and in `next`, in any versions.
-    pub(crate) fn keys_lacked_again(&self, next: &Lacks) -> Vec<ShortId> {
-        Vec::from_iter(self.keys().intersection(&next.keys()).copied())
+    /// Whether the peer may lack a write of this host that this round has offered, although `next`
+    /// shows no refusal of it. The peer has acknowledged the version `acked` of the own map.
+    pub(crate) fn leave_doubt(&self, next: &Lacks, view: &View, acked: u64) -> bool {
+        // A compaction can have removed an entry before it was sent. The peer's version then passes
+        // that entry, but its acknowledgement does not.
+        if let Some(offered) = self.of_own_map(view)
+            && next.of_own_map(view).is_some()
+            && acked < offered.to
+        {
+            return true;
+        }
+        // A key that was written again may be the one that the peer has refused.
+        next.has_peer_skipped && self.keys().intersection(&next.keys()).any(|it| is_own(view, *it))
+    }
+
+    fn of_own_map(&self, view: &View) -> Option<&Lack> {
+        self.listed.iter().find(|lack| !lack.is_shared && lack.subject.0 == view.own_short())
     }
 
     fn keys(&self) -> BTreeSet<ShortId> {
@@ -102,4 +119,10 @@ impl Lacks {
         let refused = lacked.into_iter().filter(|(_, (held, offered))| Some(*held) < *offered);
         refused.map(|((short, _), _)| short).collect()
     }
+}
+
+/// Whether a subject is this host's map, or a shared key that it has written.
+pub(crate) fn is_own(view: &View, short: ShortId) -> bool {
+    let write = view.held(short).and_then(|held| held.write());
+    short == view.own_short() || write.is_some_and(|write| write.writer == view.id())
 }

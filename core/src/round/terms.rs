@@ -10,7 +10,7 @@ use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::{CallSection, Channels, Stage};
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::push::{Features, Push};
@@ -36,8 +36,10 @@ pub struct Terms {
     pub(crate) stream: StreamTerms,
     /// The section `call` to send, if any. It lets a `Gossiper` match an answer with its request.
     pub(crate) call: Option<CallSection>,
-    /// The section `channels` to send, if any.
-    pub(crate) channels: Option<Channels>,
+    /// Whether to send the section `channels`.
+    pub(crate) accepts_channels: bool,
+    /// Whether to send the section `skipped`.
+    pub(crate) has_skipped: bool,
     /// The section `stage` to send.
     pub(crate) stage: Stage,
 }
@@ -162,7 +164,8 @@ impl View {
             policy,
             stream,
             call: None,
-            channels: None,
+            accepts_channels: false,
+            has_skipped: false,
             stage: Stage::Ready,
         }
     }

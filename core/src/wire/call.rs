@@ -91,21 +91,3 @@ impl Stage {
         if body.byte() == Ok(Stage::Searched as u8) { Stage::Searched } else { Stage::Starting }
     }
 }
-
-/// Says that the sender stays in the cluster, and accepts channels.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Channels {
-    /// On a channel: whether the sender has refused an update of an earlier message there.
-    pub(crate) has_refused: bool,
-}
-
-impl Channels {
-    /// The size of the section, in bytes.
-    pub(super) const fn len(self) -> usize {
-        if self.has_refused { 3 } else { 2 }
-    }
-
-    pub(super) fn read(mut body: Reader<'_>) -> Self {
-        Channels { has_refused: body.byte().is_ok_and(|flags| flags & 1 == 1) }
-    }
-}

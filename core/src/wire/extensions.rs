@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
-use crate::wire::call::{CallSection, Channels, Stage};
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
@@ -62,7 +62,10 @@ pub(crate) struct Extensions<'a> {
     pub(crate) stage: Stage,
     /// Like `unheard`, for the members that the sender has found to have failed.
     pub(crate) failed: Vec<ShortId>,
-    pub(crate) channels: Option<Channels>,
+    /// Whether the sender is a gossiper that stays in the cluster, and accepts channels.
+    pub(crate) accepts_channels: bool,
+    /// Whether the sender has lately skipped an update on this stream.
+    pub(crate) has_skipped: bool,
 }
 
 // Reading.
@@ -167,8 +170,12 @@ impl Extensions<'_> {
         body(message, tag::FAILED).map(unheard::read)
     }
 
-    pub(crate) fn channels(message: &Message<'_>) -> Option<Channels> {
-        body(message, tag::CHANNELS).map(Channels::read)
+    pub(crate) fn accepts_channels(message: &Message<'_>) -> bool {
+        body(message, tag::CHANNELS).is_some()
+    }
+
+    pub(crate) fn has_skipped(message: &Message<'_>) -> bool {
+        body(message, tag::SKIPPED).is_some()
     }
 
     /// Removes the sections that would change the receiver's data.
@@ -212,7 +219,10 @@ impl Extensions<'_> {
     }
 
     fn len_after_ages(&self) -> usize {
-        self.stage.len() + unheard::len(&self.failed) + self.channels.map_or(0, Channels::len)
+        self.stage.len()
+            + unheard::len(&self.failed)
+            + usize::from(self.accepts_channels) * FLAG_LEN
+            + usize::from(self.has_skipped) * FLAG_LEN
     }
 }
 
@@ -269,10 +279,11 @@ impl Extensions<'_> {
         if !self.failed.is_empty() {
             put(out, tag::FAILED, Some(&*self.failed), unheard::put);
         }
-        match self.channels {
-            Some(Channels { has_refused: true }) => put(out, tag::CHANNELS, Some(1), put_byte),
-            Some(Channels { has_refused: false }) => out.flag(tag::CHANNELS),
-            None => {}
+        if self.accepts_channels {
+            out.flag(tag::CHANNELS);
+        }
+        if self.has_skipped {
+            out.flag(tag::SKIPPED);
         }
     }
 }

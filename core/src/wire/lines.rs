@@ -155,6 +155,11 @@ impl Acked {
         self.horizon != super::bounds::MAX_VERSION
     }
 
+    /// Whether the copy has all versions that its host knows to exist.
+    pub(crate) const fn is_complete(&self) -> bool {
+        self.horizon == self.version || !self.is_present()
+    }
+
     pub(crate) fn decode(body: &[u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let (generation, version) = (reader.generation()?, reader.version()?);

@@ -40,6 +40,9 @@ pub(crate) struct Delivery {
     /// The last position that this stream has entered into the peer's receipt.
     pub(crate) decided: Position,
     pub(crate) arrivals: Arrivals,
+    /// Whether this host has skipped an update of the peer since the last round, and in that round.
+    has_skipped_now: bool,
+    has_skipped_before: bool,
 }
 
 #[derive(Debug, Default)]
@@ -59,7 +62,7 @@ pub(crate) struct Arrivals {
 }
 
 impl Arrivals {
-    pub(crate) const fn add(&mut self, answer: &Answer) {
+    const fn add(&mut self, answer: &Answer) {
         let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
         self.has_message = true;
         self.has_news |= is_news;
@@ -87,6 +90,17 @@ impl Delivery {
         self.held_generation = self.held_generation.or(held);
     }
 
+    /// Records any message, given this host's answer to it.
+    pub(crate) const fn note_arrival(&mut self, answer: &Answer) {
+        self.arrivals.add(answer);
+        self.has_skipped_now |= answer.has_skipped();
+    }
+
+    /// Whether the peer must be told that this host has lately skipped an update.
+    pub(crate) const fn has_skipped(&self) -> bool {
+        self.has_skipped_now || self.has_skipped_before
+    }
+
     /// Whether the latest round has shown that the peer lacks something.
     #[cfg(feature = "node")]
     pub(crate) fn is_lacking(&self) -> bool {
@@ -111,24 +125,44 @@ impl Delivery {
             && let Some(round) = &mut self.current
         {
             round.lacks.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
+            round.lacks.note_skips(answer);
         }
         if answer.asks() {
             // The round goes on.
             return Ok(());
         }
+        self.has_skipped_before = std::mem::take(&mut self.has_skipped_now);
         let Some(round) = self.current.take() else { return Ok(()) };
         if round.lacks.listed().is_empty() {
             self.undecided = None;
             return self.decide(host, round.start, &[]);
         }
         if let Some(last) = self.undecided.take() {
-            self.decide(host, last.start, &last.lacks.refused(&round.lacks))?;
+            let refused = last.lacks.refused(&round.lacks);
+            if !host.read(|core| self.is_in_doubt(core, &last, &round, &refused))? {
+                self.decide(host, last.start, &refused)?;
+            }
         }
         if !round.lacks.listed().iter().any(|lack| lack.is_shared) {
             self.note_shared(host, round.start)?;
         }
         self.undecided = Some(round);
         Ok(())
+    }
+
+    /// Whether two rounds show neither that the peer holds this host's writes, nor that it refuses
+    /// one. A later pair of rounds then decides.
+    fn is_in_doubt(
+        &self,
+        host: &plasmid_core::Host,
+        first: &Round,
+        second: &Round,
+        refused: &[ShortId],
+    ) -> bool {
+        let own = host.view().short_id(host.id());
+        let peer = self.peer().unwrap_or_default();
+        by_writer(host, refused).iter().all(|it| it.writer != own)
+            && first.lacks.doubt_own_writes(&second.lacks, host, peer)
     }
 
     /// Enters into the peer's receipt that it holds the shared keys of `position`.

@@ -3,9 +3,9 @@
 use std::thread;
 use std::time::Duration;
 
-use plasmid::{Error, Mode, WaitSeen};
+use plasmid::{Config, Error, Host, Mode, WaitSeen};
 
-use crate::helpers::{Connection, TIMEOUT, host, is_seen};
+use crate::helpers::{Connection, TIMEOUT, datagram_round, host, is_seen};
 
 fn text(waiting: &WaitSeen) -> String {
     waiting.timed_out().expect("a host").to_string()
@@ -179,4 +179,76 @@ fn a_round_confirms_the_version_of_a_shared_write() {
     (0..2).for_each(|_| connection.gossip());
     assert_eq!(b.shared().get("flag"), Ok(Some(b"on".to_vec())));
     assert!(is_seen(&waiting) && !is_seen(&unwritten));
+}
+
+#[test]
+fn rewrites_do_not_hide_that_a_peer_refuses_a_key() {
+    for is_initiator in [true, false] {
+        let mut config = Config::default();
+        config.limits.value_bytes = 100;
+        let a = host("a");
+        let b = Host::new("b", config).expect("a valid id");
+        let write = |value: &[u8]| a.shared().set("k", value).expect("within the limits");
+        let mut connection = match is_initiator {
+            true => Connection::new(&a, &b, Mode::PushPull),
+            false => Connection::new(&b, &a, Mode::PushPull),
+        };
+        write(&[0; 1_000]);
+        let waiting = a.begin_wait_seen(None, None).expect("a pipe");
+        for round in 1..5 {
+            connection.gossip();
+            write(&[round; 1_000]);
+            assert!(!is_seen(&waiting), "after round {round}");
+        }
+        // The peer accepts these values, so it confirms although each round finds a newer one.
+        for round in 0..4 {
+            write(&[round]);
+            connection.gossip();
+        }
+        assert!(is_seen(&waiting));
+    }
+}
+
+/// Writes 300 keys of a kilobyte, and removes their earlier values.
+fn rewrite_and_compact(host: &Host) -> u64 {
+    let write = |key: u32| host.set(key.to_string(), [7; 1_000]).expect("within the limits");
+    let version = (0..300).map(write).max();
+    host.change(|it| it.compact(None).expect("a present host")).expect("an open host");
+    version.unwrap_or_default()
+}
+
+fn key_count(host: &Host) -> usize {
+    host.read(|it| it.participant(b"a").map_or(0, |a| a.len())).expect("an open host")
+}
+
+#[test]
+fn a_peer_confirms_no_version_whose_keys_a_compaction_has_kept_from_it() {
+    let (a, b) = (host("a"), host("b"));
+    let version = rewrite_and_compact(&a);
+    let waiting = a.begin_wait_seen(Some(version), None).expect("a pipe");
+    rewrite_and_compact(&a);
+    for _ in 0..20 {
+        datagram_round(&b, &a, 60_000).expect("valid messages");
+        assert!(!is_seen(&waiting) || key_count(&b) == 300, "{} keys", key_count(&b));
+    }
+    assert!(is_seen(&waiting));
+}
+
+#[test]
+fn a_stream_confirms_no_state_whose_keys_a_compaction_has_kept_from_its_peer() {
+    let mut config = Config::default();
+    config.limits.message_bytes = 20_000;
+    let [a, b] = ["a", "b"].map(|id| Host::new(id, config.clone()).expect("a valid id"));
+    rewrite_and_compact(&a);
+    let waiting = a.begin_wait_seen(None, None).expect("a pipe");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    for step in 0..200 {
+        if step < 30 {
+            rewrite_and_compact(&a);
+        }
+        connection.stream.gossip();
+        connection.pass(usize::MAX).expect("valid bytes");
+        assert!(!is_seen(&waiting) || key_count(&b) == 300, "{} keys", key_count(&b));
+    }
+    assert!(is_seen(&waiting));
 }

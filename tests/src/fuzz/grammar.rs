@@ -131,7 +131,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 23] = [
+        let lenient: [(u64, bool, u8, Rule); 24] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -154,6 +154,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::STAGE, !is_push, 16, |it| vec![it.pick.u8(..3)]),
             (tag::FAILED, !is_push, 16, |it| it.id_list(32)),
             (tag::CHANNELS, !is_push, 16, |it| it.pick.bytes(2)),
+            (tag::SKIPPED, !is_push, 16, |it| it.pick.bytes(2)),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {

@@ -185,7 +185,7 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
 /// gossipers show those of `swept`, `call`, `stage`, `failed` and `channels`, and the tests of
-/// messages those of `ages`.
+/// messages those of `ages`. The tests of `wait_seen` show that of `skipped`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);
