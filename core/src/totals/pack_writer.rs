@@ -152,7 +152,9 @@ impl PackWriter<'_> {
             let packs = self.packs.of_slot(self.prefix, self.slot);
             let mut packs = Vec::from_iter(packs.filter(|(_, it)| it.needed_len() < half));
             packs.sort_by_key(|(number, it)| (it.count, *number));
-            packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates(&mut self.index.records));
+            for (_, pack) in packs {
+                pack.free_if_duplicate(&mut self.index.records);
+            }
             (next, small) = self.survey();
         }
         if small < MAX_SMALL_PACKS {
@@ -177,7 +179,7 @@ impl PackWriter<'_> {
         let _ = self.pack(records);
         for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
             if merged.contains(&number) {
-                pack.drop_duplicates(&mut self.index.records);
+                pack.free_if_duplicate(&mut self.index.records);
             }
         }
         self.survey().0

@@ -85,15 +85,14 @@ impl Store {
     ///
     /// This module lets each pack expire with its last record, and drops a record only if another
     /// pack has it. A write with any other expiry time is foreign: it comes from a program, so no
-    /// other pack will bring the dropped records. A write also counts as foreign if its writer may
-    /// not have seen the records that it drops:
-    ///
-    /// * A process that reuses the keys of its predecessor may lack the predecessor's last packs.
-    /// * A peer that compacts a pack of this process may lack the last adds. Perhaps no other host
-    ///   has them, and this process can end before its next upkeep.
+    /// other pack will bring the dropped records. The same can be true of a process that reuses the
+    /// keys of its predecessor, because it may not have seen them.
     ///
     /// All hosts restore the pack under the same key. So only one pack results, and it replaces the
     /// foreign write on disk too.
+    ///
+    /// A peer that compacts a pack of this process may lack its last adds. Perhaps no other host has
+    /// them, and this process can end before its next upkeep. So it writes them again at once.
     pub(super) fn undo_foreign_write(
         &mut self,
         data: &mut Data,
@@ -108,14 +107,11 @@ impl Store {
         let mut live = dropped.clone();
         live.retain(|it| now_ms + GRACE_MS < it.fact.expiry_ms());
         let key_slot = number >> PLACE_BITS;
-        let may_be_unseen = if key_slot == slot || self.used_slots.contains(&key_slot) {
-            !live.is_empty()
-        } else {
-            pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &live))
-        };
-        let verdict = judge(data, key, pack, may_be_unseen);
+        let is_takeover = pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &live));
+        let verdict = judge(data, key, pack, is_takeover);
         if verdict == Verdict::Safe {
-            return Ok(());
+            let is_own = key_slot == slot || self.used_slots.contains(&key_slot);
+            return if is_own { self.adopt_orphans_of(data, slot, &live) } else { Ok(()) };
         }
         // Include the other records that are in no pack: `left_out` may have been merged into them.
         let mut records = self.index.records.orphans();
@@ -139,6 +135,25 @@ impl Store {
             }
         }
         self.adopt(data, slot, records)
+    }
+
+    /// Writes the orphans of the totals from which `dropped` records were. These may have been
+    /// merged into others, which are then the orphans.
+    ///
+    /// They get a new pack. A peer whose clock is ahead would drop them again from the old one.
+    fn adopt_orphans_of(
+        &mut self,
+        data: &mut Data,
+        slot: u64,
+        dropped: &[Arc<Record>],
+    ) -> Result<(), Error> {
+        if dropped.is_empty() {
+            return Ok(());
+        }
+        let names = BTreeSet::from_iter(dropped.iter().map(|it| &it.whole));
+        let mut orphans = self.index.records.orphans();
+        orphans.retain(|it| names.contains(&it.whole));
+        self.adopt(data, slot, orphans)
     }
 
     /// Writes a new share or clear into a pack of `slot`.
@@ -283,7 +298,7 @@ enum Verdict {
 
 /// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
 /// it has any.
-fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, may_be_unseen: bool) -> Verdict {
+fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Verdict {
     let Some(held) = data.state.shared_map.writes.newest(data.state.view.shared(), key) else {
         return Verdict::Safe;
     };
@@ -301,7 +316,7 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, may_be_unseen: bool) -> V
         return Verdict::Safe;
     }
     let usual_ms = pack.map_or(0, |it| it.last_expiry_ms).clamp(1, MAX_VERSION);
-    if write.end_ms == usual_ms && !may_be_unseen {
+    if write.end_ms == usual_ms && !is_takeover {
         Verdict::Safe
     } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
         Verdict::EndsEarly

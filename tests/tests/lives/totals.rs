@@ -359,6 +359,25 @@ fn an_add_survives_a_compaction_that_arrives_after_its_process_has_left() {
 }
 
 #[test]
+fn a_process_does_not_fight_over_a_pack_with_a_peer_whose_clock_is_ahead() {
+    let world = &mut hosts(2);
+    // So many totals make the process merge its packs.
+    for number in 0..100 {
+        let ttl = if number % 2 == 0 { 60 * MINUTE } else { DAY };
+        world[0].add_to_total(b"other/", &[number], 1, ttl).expect("room");
+    }
+    set_clock(world, 1, 7_200_000);
+    let mut run_for_minutes = |minutes: u64| {
+        for _ in 0..60 * minutes {
+            world.advance(1_000);
+            world.all_rounds(1 << 16);
+        }
+        world[0].shared_write_count()
+    };
+    assert_eq!(run_for_minutes(20), run_for_minutes(10));
+}
+
+#[test]
 fn a_clear_that_follows_one_from_a_fast_clock_ends_no_later_total() {
     let world = &mut hosts(2);
     set_clock(world, 0, 3_600_000);
