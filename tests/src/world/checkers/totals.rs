@@ -15,8 +15,9 @@ use crate::world::{Call, Checker, Event, Source, Storage, World};
 /// A clock is right if it differs from the true time by at most this.
 const CLOCK_ERROR_MS: u64 = 400;
 
-/// The bytes that the keys and values of one total may take for each machine: about three shares.
-const BYTES_PER_MACHINE: usize = 300;
+/// The bytes that the keys and values of one total may take for each machine: three shares, each
+/// alone in a pack. That covers its own window, an earlier one that it joins, and a second slot.
+const BYTES_PER_MACHINE: usize = 3 * 150;
 
 /// Reads all totals of a host after each of its events, and checks these rules:
 ///
