@@ -95,7 +95,7 @@ impl Inbox {
         for (version, envelope) in skipped.into_iter().chain(held) {
             let Envelope { stamp, content, .. } = envelope;
             (stamped, stage) = (stamped.max(version), envelope.stage);
-            newest = Some(stamp);
+            newest = newest.max(Some(stamp));
             position.is_rolled_back &= stamp != position.last;
             if !position.is_before(stamp) || stamp.generation > copy.generation {
                 continue;

@@ -140,20 +140,21 @@ fn a_loss_after_an_eviction_is_another_gap() {
     lives::settle(world, 0);
 }
 
-/// The restored sender uses the numbers 2 and 3 again, and the reader gets 4 next.
+/// The sender keeps two messages. After the restore, it uses the numbers 2 and 3 again and drops
+/// them. So the reader gets 4 after 3, as if nothing were missing.
 #[test]
 fn a_loss_after_a_restore_from_an_old_snapshot_is_another_gap() {
-    let world = &mut pair();
-    let send_two = |world: &mut World| (0..2).for_each(|_| messages::broadcast(world, 0));
-    world.workload.value_lens = vec![(1, 0..=0)];
+    let checker = Deliveries::default();
+    let world = &mut cluster(checker, 2, |spec| spec.config.limits.participant_bytes = 48_000);
+    world.workload.value_lens = vec![(1, 5000..=5000)];
+    let send = |world: &mut World, count| (0..count).for_each(|_| messages::broadcast(world, 0));
+    send(world, 1);
     steps::snapshot(world, 0);
-    send_two(world);
+    lives::settle(world, 0);
+    send(world, 2);
     lives::settle(world, 0);
     lives::restore(world, 0);
-    lives::meet(world, 0, 1);
-    messages::read_all(world, 1);
-    send_two(world);
-    world.advance(26_000);
-    (0..2).for_each(|_| send_two(world));
+    lives::settle(world, 0);
+    send(world, 4);
     lives::settle(world, 0);
 }
