@@ -318,7 +318,7 @@ impl Gossiper {
         let is_known = |it| if it == own { self.is_ready() } else { has_ended(it) || has_all(it) };
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
         self.calls.is_searching()
-            || self.catch_up.pull_delays_ms(self.now).next().is_some()
+            || self.catch_up.is_pulling()
             || !self.seeds.are_tried()
             || self.members.live_count() == 0 && !heard.all(is_known)
     }
@@ -461,7 +461,9 @@ impl Gossiper {
             _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
             _ => None,
         };
-        if !self.outlet.has_room_for_answer() {
+        // Each round would bring a newcomer a further copy of what its channel is bringing.
+        let is_loading = !self.is_ready() && self.catch_up.is_pulling();
+        if !self.outlet.has_room_for_answer() || is_loading && message.kind == Kind::Syn {
             terms.budget = 0;
             terms.full_budget = 0;
         }
@@ -643,7 +645,10 @@ impl Gossiper {
     ) -> bool {
         let Arrival { message, source, len, call: Some(call) } = arrival else { return false };
         let trip_ms = call.callee.trip_ms;
-        if matches!(goal, Goal::Pull) && !self.pulls().admit(Some(message.sender.short), trip_ms) {
+        // If this host's own link is the slow one, a full datagram takes longer than the answer.
+        let full_trip_ms = trip_ms * self.pace.budget as u64 / *len as u64;
+        let is_admitted = self.pulls().admit(Some(message.sender.short), full_trip_ms.max(trip_ms));
+        if matches!(goal, Goal::Pull) && !is_admitted {
             return false;
         }
         let mut credit = usize::MAX;
@@ -662,8 +667,9 @@ impl Gossiper {
         self.catch_up.open(host, peer, goal, self.now)
     }
 
-    const fn pulls(&self) -> Running<'_> {
-        Running { calls: &self.calls, catch_up: &self.catch_up, now: self.now }
+    fn pulls(&self) -> Running<'_> {
+        let is_ready = self.is_ready();
+        Running { calls: &self.calls, catch_up: &self.catch_up, is_ready, now: self.now }
     }
 
     /// Whether the sender of a message has more updates.
@@ -701,7 +707,9 @@ impl Gossiper {
         if self.pace.bytes_per_second > 0 && self.calls.awaits_updates() {
             return;
         }
-        let running = Running { calls: &self.calls, catch_up: &self.catch_up, now: self.now };
+        let is_ready = self.is_ready();
+        let running =
+            Running { calls: &self.calls, catch_up: &self.catch_up, is_ready, now: self.now };
         if let Some(callee) = self.waiting.take_next(&running) {
             self.call(callee, Purpose::Pull);
         }

@@ -248,6 +248,10 @@ impl CatchUp {
         transfers.any(|it| it.peer() == Some(peer) && matches!(it.goal(), Some(Goal::Confirm(_))))
     }
 
+    pub(super) fn is_pulling(&self) -> bool {
+        self.opened().any(|it| matches!(it.transfer.goal(), Some(Goal::Pull)))
+    }
+
     /// For each pull, how long it needs for what a new one would bring in a round trip.
     pub(super) fn pull_delays_ms(&self, now: u64) -> impl Iterator<Item = u64> {
         let pulls = self.opened().filter(|it| matches!(it.transfer.goal(), Some(Goal::Pull)));

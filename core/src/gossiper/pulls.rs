@@ -10,13 +10,17 @@ use crate::wire::short::ShortId;
 /// The most pulls that run at a time, and the most that wait.
 const MAX_PULLS: usize = 8;
 
-/// A pull is slow if it needs this much more than twice the time of a pull from another peer.
+/// A pull is slow if it needs this many round trips to another peer, and the margin. A host that is
+/// still loading the state is more patient, because a further pull could fetch all of that again.
+const SLOW_TRIPS: u64 = 2;
+const SLOW_TRIPS_WHILE_LOADING: u64 = 16;
 const SLOW_MARGIN_MS: u64 = 10;
 
 /// The pulls that are under way, in datagrams or on channels.
 pub(super) struct Running<'a> {
     pub(super) calls: &'a Calls,
     pub(super) catch_up: &'a CatchUp,
+    pub(super) is_ready: bool,
     pub(super) now: u64,
 }
 
@@ -25,8 +29,9 @@ impl Running<'_> {
     pub(super) fn admit(&self, peer: Option<ShortId>, trip_ms: u64) -> bool {
         let calls = self.calls.pull_delays_ms(self.now);
         let delays_ms = Vec::from_iter(calls.chain(self.catch_up.pull_delays_ms(self.now)));
+        let trips = if self.is_ready { SLOW_TRIPS } else { SLOW_TRIPS_WHILE_LOADING };
         delays_ms.len() < MAX_PULLS
-            && delays_ms.iter().all(|ms| *ms > 2 * trip_ms + SLOW_MARGIN_MS)
+            && delays_ms.iter().all(|ms| *ms > trips * trip_ms + SLOW_MARGIN_MS)
             && !peer.is_some_and(|peer| self.catch_up.is_receiving_from(peer))
     }
 }

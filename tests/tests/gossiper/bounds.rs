@@ -185,6 +185,29 @@ fn other_members_do_not_delay_the_writes_between_good_links(runs: u64) {
     });
 }
 
+search!(a_newcomer_loads_the_state_about_once, quick: 10, long: 150);
+fn a_newcomer_loads_the_state_about_once(runs: u64) {
+    seeds(runs, |seed| {
+        let line = Line::random(&mut Rng::with_seed(seed));
+        let len = line.speed.map_or(1_000_000, |speed| (30 * speed).min(1_000_000));
+        let net = &mut servers(seed, 0);
+        for key in 0..len / 1_000 {
+            share(net, 0, &format!("k{key}"), &[7; 1_000]);
+        }
+        net.run(10_000);
+        line.connect(net, SERVERS);
+        net.log = Some(Vec::new());
+        join(net, |it| line.declare(it));
+        let ms = net.until(900_000, Member::is_ready).expect("readiness");
+        let log = net.log.take().expect("a log");
+        let bytes: usize = log.iter().filter(|it| it.to == SERVERS).map(|it| it.bytes.len()).sum();
+        let needed_bytes = len as f64 / (1.0 - line.loss);
+        // Meanwhile, the servers ping the newcomer.
+        let max_bytes = 1.5 * needed_bytes + ms as f64;
+        assert!(bytes as f64 <= max_bytes, "{bytes} bytes for {len} on {line:?}");
+    });
+}
+
 /// Its link is too fast to look slow by its round trips, and needs ten seconds for the value.
 #[test]
 fn a_long_upload_does_not_keep_its_receiver_from_other_writes() {
