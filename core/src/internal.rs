@@ -438,7 +438,7 @@ impl Exchange {
 
 #[doc(hidden)]
 impl Terms {
-    /// Lets the message say whether this host has lately skipped an update on the stream.
+    /// Lets the message say whether this host has lately skipped a write of the peer.
     pub const fn set_skipped(&mut self, has_skipped: bool) {
         self.has_skipped = has_skipped;
     }
@@ -456,9 +456,9 @@ impl Answer {
         self.cx.own.map(|(generation, _)| generation)
     }
 
-    /// Whether the host has skipped an update of the received message.
-    pub const fn has_skipped(&self) -> bool {
-        self.cx.has_skipped
+    /// Whether the host has skipped an update that the sender of the message may have written.
+    pub const fn has_skipped_peer(&self) -> bool {
+        self.cx.has_skipped_peer
     }
 
     /// Takes the updates that the received message has shown the peer of a stream to lack.
@@ -468,13 +468,13 @@ impl Answer {
 }
 
 impl Lacks {
-    /// Records whether the peer's message has said that the peer has skipped an update.
+    /// Records whether the peer's message has said that the peer has skipped a write.
     pub const fn note_skips(&mut self, answer: &Answer) {
         self.has_peer_skipped |= answer.has_peer_skipped;
     }
 
     /// Whether `peer` may lack a write of `host` that this round has offered, although the round
-    /// `next` shows no refusal of it.
+    /// `next` does not show that it refuses one.
     pub fn doubt_own_writes(&self, next: &Lacks, host: &Host, peer: &[u8]) -> bool {
         self.leave_doubt(next, host.view(), host.acked_version(peer).unwrap_or(0))
     }

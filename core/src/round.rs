@@ -229,6 +229,7 @@ impl Reconciler {
         let outcome = apply::apply(state, updates, cx);
         if outcome != Outcome::Complete {
             cx.has_skipped = true;
+            cx.has_skipped_peer |= updates.writer().is_none_or(|it| state.env.short(it) == cx.peer);
             self.skipped += 1;
         }
         if let Outcome::Exceeds(limit) = outcome {

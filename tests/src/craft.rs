@@ -74,7 +74,7 @@ pub mod tag {
     pub const FAILED: u64 = 62;
     /// The sender is a gossiper that accepts channels.
     pub const CHANNELS: u64 = 64;
-    /// The sender has lately skipped an update on a stream.
+    /// The sender has lately skipped a write of the receiver on a stream.
     pub const SKIPPED: u64 = 66;
 }
 

@@ -65,6 +65,8 @@ pub(super) struct Session {
     peer: Option<Peer>,
     round: Round,
     has_refused: bool,
+    /// Whether the peer itself may have written a refused update.
+    has_refused_peer: bool,
     sent_bytes: usize,
     undecoded_cells: Option<usize>,
 }
@@ -119,6 +121,7 @@ impl Session {
         });
         peer.stays = Extensions::accepts_channels(&message);
         self.has_refused |= has_refused;
+        self.has_refused_peer |= has_refused && answer.cx.has_skipped_peer;
         self.sent_bytes += answer.message.as_ref().map_or(0, Vec::len);
         // A round passes over a value whose fragment is no news, although another peer may only
         // have been faster with that fragment.
@@ -145,7 +148,7 @@ impl Session {
         let mut terms = around.host.view().channel_terms(stream);
         terms.stage = around.stage;
         terms.accepts_channels = steps::stays(around.host);
-        terms.has_skipped = self.has_refused;
+        terms.has_skipped = self.has_refused_peer;
         terms
     }
 }

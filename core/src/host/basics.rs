@@ -97,8 +97,8 @@ impl Host {
     }
 
     /// Returns the version of this host's own map that `peer` has acknowledged directly to this
-    /// host. Returns `None` if the peer has acknowledged nothing yet, or has restarted since. If a
-    /// compaction has removed entries that the peer lacked, it stays until the peer has caught up.
+    /// host. Returns `None` if the peer has acknowledged nothing yet, or has restarted since. If
+    /// the host has removed entries that the peer lacked, it stays until the peer has caught up.
     pub fn acked_version(&self, peer: &[u8]) -> Option<u64> {
         self.data.state.own_map.acks.of(&self.data.state.copies, self.view().env.short(peer))
     }

@@ -75,7 +75,7 @@ pub struct Answer {
     /// The updates that the received message has shown the peer to lack. For a datagram, these are
     /// only the forgotten deletes.
     pub(crate) lacks: Vec<Lack>,
-    /// Whether the peer of a stream has lately skipped an update.
+    /// Whether the peer of a stream has lately skipped a write of this host.
     pub(crate) has_peer_skipped: bool,
 }
 

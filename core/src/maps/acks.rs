@@ -18,6 +18,8 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
+    /// This host's version when the peer last lacked entries that may have been removed.
+    needed: u64,
     /// This host's uptime at the first and at the latest message from the peer's current process.
     met_us: u64,
     heard_us: u64,
@@ -57,6 +59,7 @@ impl Acks {
                 generation,
                 nonce,
                 holds: (0, 0),
+                needed: 0,
                 met_us: copies.senders.moment(env).uptime_us,
                 heard_us: 0,
             };
@@ -65,12 +68,19 @@ impl Acks {
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
         let Some(holds) = holds.filter(|_| known.generation == generation) else { return };
-        // If a compaction has removed entries that the peer lacked, only later entries have their
-        // keys. So the peer's version proves nothing until it has all that it knows to exist.
+        // An entry that was replaced can be removed before the peer gets it. The peer then passes
+        // its version without the key. So a version counts only if the peer has had all since.
+        let is_intact = |from| env.config.state.history && copies.own().gc_version <= from;
         let before = if known.holds.0 == issued.0 + 1 { known.holds.1 } else { 0 };
-        let is_complete = holds == issued || message.acked.is_some_and(|it| it.is_complete());
-        if is_complete || copies.own().gc_version <= before {
+        let is_complete = match message.acked {
+            Some(acked) => acked.is_complete(),
+            None => holds.1 >= known.needed.min(issued.1),
+        };
+        if is_complete || is_intact(before) {
             known.holds = known.holds.max((holds.0 + 1, holds.1));
+        }
+        if !is_intact(holds.1) {
+            known.needed = issued.1;
         }
     }
 

@@ -22,6 +22,8 @@ pub(crate) struct Context {
     pub(crate) is_news: bool,
     /// Whether some updates were new, but could not be applied.
     pub(crate) has_skipped: bool,
+    /// Whether the peer itself may have written one of these.
+    pub(crate) has_skipped_peer: bool,
     /// The number of attempts to discard a partially received update, to free memory for the
     /// fragments in this message.
     pub(crate) discarded_partials: usize,

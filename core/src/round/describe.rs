@@ -107,6 +107,10 @@ pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
     }
     let version = copy.max_version;
     let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
+    // Without its horizon, an incomplete copy would look complete.
+    if !has_space && copy.horizon > version {
+        return;
+    }
     // A forged `Leave` would block this copy for the rest of the generation. So claim the maximum
     // horizon for an owner that seems to have left. If it has not, it starts a new generation.
     // Delay the claim while members may still fetch the owner's broadcasts from the old one.

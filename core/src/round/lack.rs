@@ -1,6 +1,6 @@
 //! The updates that a peer lacks. If it still lacks one after a complete round, it has refused it.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::round::compare::Missing;
@@ -56,7 +56,7 @@ pub struct Lacks {
     /// Of the shared writes after `newest`, only the first is listed.
     listed: Vec<Lack>,
     has_later_write: bool,
-    /// Whether the peer has said that it has skipped an update.
+    /// Whether the peer has said that it has skipped a write of this host.
     pub(crate) has_peer_skipped: bool,
 }
 
@@ -84,25 +84,24 @@ impl Lacks {
     /// Whether the peer may lack a write of this host that this round has offered, although `next`
     /// shows no refusal of it. The peer has acknowledged the version `acked` of the own map.
     pub(crate) fn leave_doubt(&self, next: &Lacks, view: &View, acked: u64) -> bool {
-        // A compaction can have removed an entry before it was sent. The peer's version then passes
-        // that entry, but its acknowledgement does not.
+        let refused = self.refused(next);
+        // An entry can have been replaced and removed before it was sent. The peer's version then
+        // passes that entry, but its acknowledgement does not.
         if let Some(offered) = self.of_own_map(view)
             && next.of_own_map(view).is_some()
             && acked < offered.to
+            && !refused.contains(&view.own_short())
         {
             return true;
         }
-        // A key that was written again may be the one that the peer has refused.
-        next.has_peer_skipped && self.keys().intersection(&next.keys()).any(|it| is_own(view, *it))
+        // A refused key that was written again looks like a new write.
+        next.has_peer_skipped
+            && self.listed.iter().any(|lack| lack.is_shared && is_own(view, lack.subject.0))
+            && !refused.iter().any(|short| is_own(view, *short))
     }
 
     fn of_own_map(&self, view: &View) -> Option<&Lack> {
         self.listed.iter().find(|lack| !lack.is_shared && lack.subject.0 == view.own_short())
-    }
-
-    fn keys(&self) -> BTreeSet<ShortId> {
-        let writes = self.listed.iter().filter(|lack| lack.is_shared && lack.from < lack.to);
-        writes.map(|lack| lack.subject.0).collect()
     }
 
     /// Returns the subjects that this round has offered, and that the peer still lacks in `next`.

@@ -168,6 +168,15 @@ impl<'a> ParticipantDelta<'a> {
         if self.is_shared { shared_short_id(cluster, self.id) } else { short_id(cluster, self.id) }
     }
 
+    /// The id of the host that has written the updates. A fragment of a shared key does not tell.
+    pub(crate) fn writer(&self) -> Option<&'a [u8]> {
+        if !self.is_shared {
+            return Some(self.id);
+        }
+        let entry = self.entries.into_iter().next()?;
+        Some(SharedValue::of(&entry)?.writer)
+    }
+
     /// Checks that the delta of a shared key contains exactly one write, or one fragment of a
     /// write.
     fn check_shared(&self) -> Result<(), Error> {

@@ -64,7 +64,7 @@ pub(crate) struct Extensions<'a> {
     pub(crate) failed: Vec<ShortId>,
     /// Whether the sender is a gossiper that stays in the cluster, and accepts channels.
     pub(crate) accepts_channels: bool,
-    /// Whether the sender has lately skipped an update on this stream.
+    /// Whether the sender has lately skipped a write of the receiver on this stream.
     pub(crate) has_skipped: bool,
 }
 

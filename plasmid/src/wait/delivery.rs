@@ -40,7 +40,7 @@ pub(crate) struct Delivery {
     /// The last position that this stream has entered into the peer's receipt.
     pub(crate) decided: Position,
     pub(crate) arrivals: Arrivals,
-    /// Whether this host has skipped an update of the peer since the last round, and in that round.
+    /// Whether this host has skipped a write of the peer since the last round, and in that round.
     has_skipped_now: bool,
     has_skipped_before: bool,
 }
@@ -93,10 +93,10 @@ impl Delivery {
     /// Records any message, given this host's answer to it.
     pub(crate) const fn note_arrival(&mut self, answer: &Answer) {
         self.arrivals.add(answer);
-        self.has_skipped_now |= answer.has_skipped();
+        self.has_skipped_now |= answer.has_skipped_peer();
     }
 
-    /// Whether the peer must be told that this host has lately skipped an update.
+    /// Whether the peer must be told that this host has lately skipped a write of it.
     pub(crate) const fn has_skipped(&self) -> bool {
         self.has_skipped_now || self.has_skipped_before
     }
@@ -138,9 +138,10 @@ impl Delivery {
             return self.decide(host, round.start, &[]);
         }
         if let Some(last) = self.undecided.take() {
-            let refused = last.lacks.refused(&round.lacks);
-            if !host.read(|core| self.is_in_doubt(core, &last, &round, &refused))? {
-                self.decide(host, last.start, &refused)?;
+            let peer = self.peer().unwrap_or_default();
+            // In case of doubt, a later pair of rounds decides.
+            if !host.read(|core| last.lacks.doubt_own_writes(&round.lacks, core, peer))? {
+                self.decide(host, last.start, &last.lacks.refused(&round.lacks))?;
             }
         }
         if !round.lacks.listed().iter().any(|lack| lack.is_shared) {
@@ -148,21 +149,6 @@ impl Delivery {
         }
         self.undecided = Some(round);
         Ok(())
-    }
-
-    /// Whether two rounds show neither that the peer holds this host's writes, nor that it refuses
-    /// one. A later pair of rounds then decides.
-    fn is_in_doubt(
-        &self,
-        host: &plasmid_core::Host,
-        first: &Round,
-        second: &Round,
-        refused: &[ShortId],
-    ) -> bool {
-        let own = host.view().short_id(host.id());
-        let peer = self.peer().unwrap_or_default();
-        by_writer(host, refused).iter().all(|it| it.writer != own)
-            && first.lacks.doubt_own_writes(&second.lacks, host, peer)
     }
 
     /// Enters into the peer's receipt that it holds the shared keys of `position`.

@@ -26,7 +26,8 @@ impl Host {
     ///   [`PushPull`](crate::Mode::PushPull). If the peer lacked something in it, it counts after
     ///   the next round on the same stream.
     ///
-    /// A peer does not count if it refuses a write of this host.
+    /// A peer does not count if it refuses a write of this host. If the host has replaced and
+    /// removed values that a peer lacked, that peer counts only when it has caught up with the host.
     ///
     /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
     /// are fewer. The call always waits for at least one. These can all run on this machine:

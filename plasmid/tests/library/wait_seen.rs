@@ -213,7 +213,12 @@ fn rewrites_do_not_hide_that_a_peer_refuses_a_key() {
 fn rewrite_and_compact(host: &Host) -> u64 {
     let write = |key: u32| host.set(key.to_string(), [7; 1_000]).expect("within the limits");
     let version = (0..300).map(write).max();
-    host.change(|it| it.compact(None).expect("a present host")).expect("an open host");
+    let compact = |it: &mut plasmid_core::Host| {
+        if it.config().state.history {
+            it.compact(None).expect("a present host");
+        }
+    };
+    host.change(compact).expect("an open host");
     version.unwrap_or_default()
 }
 
@@ -223,15 +228,20 @@ fn key_count(host: &Host) -> usize {
 
 #[test]
 fn a_peer_confirms_no_version_whose_keys_a_compaction_has_kept_from_it() {
-    let (a, b) = (host("a"), host("b"));
-    let version = rewrite_and_compact(&a);
-    let waiting = a.begin_wait_seen(Some(version), None).expect("a pipe");
-    rewrite_and_compact(&a);
-    for _ in 0..20 {
-        datagram_round(&b, &a, 60_000).expect("valid messages");
-        assert!(!is_seen(&waiting) || key_count(&b) == 300, "{} keys", key_count(&b));
+    for history in [true, false] {
+        let mut config = Config::default();
+        config.state.history = history;
+        let a = Host::new("a", config).expect("a valid id");
+        let b = host("b");
+        let version = rewrite_and_compact(&a);
+        let waiting = a.begin_wait_seen(Some(version), None).expect("a pipe");
+        rewrite_and_compact(&a);
+        for _ in 0..20 {
+            datagram_round(&b, &a, 60_000).expect("valid messages");
+            assert!(!is_seen(&waiting) || key_count(&b) == 300, "{} keys", key_count(&b));
+        }
+        assert!(is_seen(&waiting));
     }
-    assert!(is_seen(&waiting));
 }
 
 #[test]
@@ -249,6 +259,35 @@ fn a_stream_confirms_no_state_whose_keys_a_compaction_has_kept_from_its_peer() {
         connection.stream.gossip();
         connection.pass(usize::MAX).expect("valid bytes");
         assert!(!is_seen(&waiting) || key_count(&b) == 300, "{} keys", key_count(&b));
+    }
+    assert!(is_seen(&waiting));
+}
+
+/// The peer only pulls, so it never says whether its copy is complete.
+#[test]
+fn a_peer_confirms_the_version_of_a_host_that_compacts_between_all_rounds() {
+    let (a, b) = (host("a"), host("b"));
+    let waiting = a.begin_wait_seen(Some(rewrite_and_compact(&a)), None).expect("a pipe");
+    for _ in 0..3 {
+        rewrite_and_compact(&a);
+        datagram_round(&b, &a, 1 << 20).expect("valid messages");
+    }
+    assert!(is_seen(&waiting));
+}
+
+#[test]
+fn a_peer_that_refuses_the_key_of_another_host_confirms_one_that_is_always_rewritten() {
+    let mut config = Config::default();
+    config.limits.value_bytes = 100;
+    let (a, other) = (host("a"), host("other"));
+    let b = Host::new("b", config).expect("a valid id");
+    other.shared().set("large", [0; 1_000]).expect("within the limits");
+    Connection::new(&a, &other, Mode::Pull).gossip();
+    let waiting = a.begin_wait_seen(None, None).expect("a pipe");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    for round in 0..3 {
+        a.shared().set("k", [round]).expect("within the limits");
+        connection.gossip();
     }
     assert!(is_seen(&waiting));
 }
