@@ -373,6 +373,15 @@ struct Arrival<'a> {
     call: Option<Call>,
 }
 
+impl Arrival<'_> {
+    /// How long the call would have taken if its answer had `budget` bytes, and this host's own link
+    /// were the slow one. 0 without a call.
+    fn full_trip_ms(&self, budget: usize) -> u64 {
+        let trip_ms = self.call.as_ref().map_or(0, |call| call.callee.trip_ms);
+        trip_ms * budget.max(self.len) as u64 / self.len as u64
+    }
+}
+
 // What arrives.
 impl Gossiper {
     fn on_datagram(&mut self, host: &mut Host, bytes: &[u8], source: &[u8]) -> Result<(), Error> {
@@ -408,7 +417,7 @@ impl Gossiper {
             }
             Ok(Some(Outcome::Undecoded { peer, .. })) => {
                 if let Some(callee) = self.members.callee(peer) {
-                    self.waiting.add(callee);
+                    self.waiting.add(callee, 0);
                 }
             }
             Ok(Some(Outcome::Unproven) | None) => {}
@@ -461,9 +470,12 @@ impl Gossiper {
             _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
             _ => None,
         };
-        // Each round would bring a newcomer a further copy of what its channel is bringing.
+        // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
+        let is_members_round = message.kind == Kind::Syn
+            && section.is_some()
+            && Extensions::stage(message) == Stage::Ready;
         let is_loading = !self.is_ready() && self.catch_up.is_pulling();
-        if !self.outlet.has_room_for_answer() || is_loading && message.kind == Kind::Syn {
+        if !self.outlet.has_room_for_answer() || is_loading && is_members_round {
             terms.budget = 0;
             terms.full_budget = 0;
         }
@@ -645,9 +657,8 @@ impl Gossiper {
     ) -> bool {
         let Arrival { message, source, len, call: Some(call) } = arrival else { return false };
         let trip_ms = call.callee.trip_ms;
-        // If this host's own link is the slow one, a full datagram takes longer than the answer.
-        let full_trip_ms = trip_ms * self.pace.budget as u64 / *len as u64;
-        let is_admitted = self.pulls().admit(Some(message.sender.short), full_trip_ms.max(trip_ms));
+        let full_trip_ms = arrival.full_trip_ms(self.pace.budget);
+        let is_admitted = self.pulls().admit(Some(message.sender.short), full_trip_ms);
         if matches!(goal, Goal::Pull) && !is_admitted {
             return false;
         }
@@ -700,7 +711,7 @@ impl Gossiper {
             }
             _ => return self.call(stranger(arrival.source), Purpose::Challenge),
         };
-        self.waiting.add(callee);
+        self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget));
     }
 
     fn start_waiting_pull(&mut self) {

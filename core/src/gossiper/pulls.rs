@@ -38,20 +38,29 @@ impl Running<'_> {
 
 /// The peers with more updates that wait for the end of another pull, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Waiting(Vec<Callee>);
+pub(super) struct Waiting(Vec<Source>);
+
+#[derive(Debug)]
+struct Source {
+    callee: Callee,
+    /// The round trip by which its pull will be admitted.
+    trip_ms: u64,
+}
 
 impl Waiting {
-    pub(super) fn add(&mut self, callee: Callee) {
-        self.0.retain(|it| it.address != callee.address);
+    /// The round trip to `callee` counts as at least `min_trip_ms`.
+    pub(super) fn add(&mut self, callee: Callee, min_trip_ms: u64) {
+        self.0.retain(|it| it.callee.address != callee.address);
         if self.0.len() == MAX_PULLS {
             self.0.remove(0);
         }
-        self.0.push(callee);
+        let trip_ms = callee.trip_ms.max(min_trip_ms);
+        self.0.push(Source { callee, trip_ms });
     }
 
     /// Takes the first peer from which a pull may start.
     pub(super) fn take_next(&mut self, running: &Running<'_>) -> Option<Callee> {
-        let at = self.0.iter().position(|it| running.admit(it.member, it.trip_ms))?;
-        Some(self.0.remove(at))
+        let at = self.0.iter().position(|it| running.admit(it.callee.member, it.trip_ms))?;
+        Some(self.0.remove(at).callee)
     }
 }

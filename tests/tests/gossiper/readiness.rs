@@ -124,3 +124,16 @@ fn a_newcomer_is_not_ready_without_the_keys_that_a_compaction_has_moved() {
         assert_eq!(count, Some(KEYS), "{rewrite_ms}");
     }
 }
+
+/// The members cannot reach the last host, so only the newcomer can tell it of their cluster.
+#[test]
+fn a_seed_founds_no_cluster_beside_a_newcomer_that_is_loading() {
+    let net = &mut cluster(1, 1);
+    share(net, 0, "large", &vec![7; 300_000]);
+    net.link(0).upload = Some(10_000);
+    net.loss = Box::new(|from, to| if (from, to) == (0, 2) { 1.0 } else { 0.0 });
+    join(net, |_| ());
+    net.run(3_000);
+    join(net, |it| it.seeds = vec![name(1), name(2)]);
+    net.watch(20_000, |at, it| assert!(at == 0 || !it.is_ready(), "{at} is ready"));
+}
