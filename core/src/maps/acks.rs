@@ -18,7 +18,8 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
-    /// This host's version when the peer last lacked entries that may have been removed.
+    /// The version that this host had when it last found that the peer may lack a removed entry. 0 if
+    /// the peer has reached that since.
     needed: u64,
     /// This host's uptime at the first and at the latest message from the peer's current process.
     met_us: u64,
@@ -74,12 +75,14 @@ impl Acks {
         let before = if known.holds.0 == issued.0 + 1 { known.holds.1 } else { 0 };
         let is_complete = match message.acked {
             Some(acked) => acked.is_complete(),
-            None => holds.1 >= known.needed.min(issued.1),
+            None => holds == issued || (1..=holds.1).contains(&known.needed),
         };
-        if is_complete || is_intact(before) {
+        let counts = is_complete || is_intact(before);
+        if counts {
             known.holds = known.holds.max((holds.0 + 1, holds.1));
+            known.needed = 0;
         }
-        if !is_intact(holds.1) {
+        if !is_intact(holds.1) || !counts && known.needed == 0 {
             known.needed = issued.1;
         }
     }

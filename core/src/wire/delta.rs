@@ -168,10 +168,14 @@ impl<'a> ParticipantDelta<'a> {
         if self.is_shared { shared_short_id(cluster, self.id) } else { short_id(cluster, self.id) }
     }
 
-    /// The id of the host that has written the updates. A fragment of a shared key does not tell.
+    /// The id of the host that has written the updates. Of a shared key's fragments, only the first
+    /// one tells.
     pub(crate) fn writer(&self) -> Option<&'a [u8]> {
         if !self.is_shared {
             return Some(self.id);
+        }
+        if let Some(fragment) = self.fragment {
+            return Some(SharedValue::read(fragment.set()?.1)?.writer);
         }
         let entry = self.entries.into_iter().next()?;
         Some(SharedValue::of(&entry)?.writer)

@@ -263,6 +263,19 @@ fn a_stream_confirms_no_state_whose_keys_a_compaction_has_kept_from_its_peer() {
     assert!(is_seen(&waiting));
 }
 
+#[test]
+fn a_peer_confirms_no_version_of_which_a_relay_has_brought_only_a_part() {
+    let [a, b, relay] = ["a", "b", "relay"].map(host);
+    let version = rewrite_and_compact(&a);
+    rewrite_and_compact(&a);
+    Connection::new(&relay, &a, Mode::Pull).gossip();
+    datagram_round(&b, &relay, 60_000).expect("valid messages");
+    a.receive(&b.initiate(60_000).expect("a message"), 0).expect("a valid message");
+    assert!((1..300).contains(&key_count(&b)));
+    let acked = a.read(|it| it.acked_version(b"b")).expect("an open host");
+    assert!(acked < Some(version), "{acked:?}");
+}
+
 /// The peer only pulls, so it never says whether its copy is complete.
 #[test]
 fn a_peer_confirms_the_version_of_a_host_that_compacts_between_all_rounds() {
