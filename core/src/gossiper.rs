@@ -374,8 +374,8 @@ struct Arrival<'a> {
 }
 
 impl Arrival<'_> {
-    /// How long the call would have taken if its answer had `budget` bytes, and this host's own link
-    /// were the slow one. 0 without a call.
+    /// How long the call would have taken if its answer had `budget` bytes, and this host's own
+    /// link were the slow one. 0 without a call.
     fn full_trip_ms(&self, budget: usize) -> u64 {
         let trip_ms = self.call.as_ref().map_or(0, |call| call.callee.trip_ms);
         trip_ms * budget.max(self.len) as u64 / self.len as u64

@@ -18,8 +18,8 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
-    /// The version that this host had when it last found that the peer may lack a removed entry. 0 if
-    /// the peer has reached that since.
+    /// The version that this host had when it last found that the peer may lack a removed entry. 0
+    /// if the peer has reached that since.
     needed: u64,
     /// This host's uptime at the first and at the latest message from the peer's current process.
     met_us: u64,

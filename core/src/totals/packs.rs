@@ -78,8 +78,8 @@ impl Pack {
         });
     }
 
-    /// Stops relying on this pack, if other packs have all its records. Otherwise it will stay as it
-    /// is, and peers may rely on it for any of them.
+    /// Stops relying on this pack, if other packs have all its records. Otherwise it will stay as
+    /// it is, and peers may rely on it for any of them.
     pub(super) fn free_if_duplicate(&mut self, records: &mut Records) {
         if self.sole_count(records) == 0 {
             self.drop_duplicates(records);

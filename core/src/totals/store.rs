@@ -91,8 +91,8 @@ impl Store {
     /// All hosts restore the pack under the same key. So only one pack results, and it replaces the
     /// foreign write on disk too.
     ///
-    /// A peer that compacts a pack of this process may lack its last adds. Perhaps no other host has
-    /// them, and this process can end before its next upkeep. So it writes them again at once.
+    /// A peer that compacts a pack of this process may lack its last adds. Perhaps no other host
+    /// has them, and this process can end before its next upkeep. So it writes them again at once.
     pub(super) fn undo_foreign_write(
         &mut self,
         data: &mut Data,

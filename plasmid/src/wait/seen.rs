@@ -27,7 +27,7 @@ impl Host {
     ///   the next round on the same stream.
     ///
     /// A peer does not count if it refuses a write of this host. If the host has replaced and
-    /// removed values that a peer lacked, that peer counts only when it has caught up with the host.
+    /// removed values that a peer lacked, that peer counts only when it has caught up.
     ///
     /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
     /// are fewer. The call always waits for at least one. These can all run on this machine:
