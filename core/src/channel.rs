@@ -155,6 +155,14 @@ impl Channel {
         Vec::new()
     }
 
+    /// Records a round trip to the peer outside of the channel. It counts only after a timeout
+    /// without progress. One late packet could otherwise keep a dead channel for 30 times as long.
+    pub(crate) const fn on_other_trip(&mut self, ms: u64, now: u64) {
+        if self.progress_at + self.settings.timeout_ms <= now {
+            self.sender.restart_trip(ms);
+        }
+    }
+
     /// Appends bytes to the stream. The caller limits [`unsent_len`](Channel::unsent_len).
     pub(crate) fn write(&mut self, bytes: &[u8]) {
         self.sender.write(bytes);

@@ -498,7 +498,7 @@ impl Gossiper {
             self.readiness.on_peer(Extensions::stage(message), self.now);
         }
         let Some(call) = &arrival.call else { return };
-        self.catch_up.on_answer(message.sender);
+        self.catch_up.on_answer(message.sender, call.callee.trip_ms, self.now);
         if has_gossiper {
             self.members.meet(host.view(), message.sender.short, &call.callee.address, self.now);
         }

@@ -81,6 +81,10 @@ impl Sender {
         self.trip
     }
 
+    pub(super) const fn restart_trip(&mut self, ms: u64) {
+        self.trip.restart(ms);
+    }
+
     /// The time that a full packet takes at the rate of the peer.
     pub(super) fn packet_ms(&self) -> u64 {
         self.rate_gap_us(self.segment_bytes) / 1000

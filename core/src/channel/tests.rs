@@ -211,6 +211,17 @@ fn repeated_packets_do_not_keep_a_channel_open() {
 }
 
 #[test]
+fn a_silent_channel_ends_at_its_timeout_if_the_round_trips_have_become_short() {
+    let Pair { ends: [mut end, _], now, .. } = transfer(Link { delay_ms: 2_000, ..GOOD }, 100, 1);
+    let later = now + SETTINGS.timeout_ms;
+    end.on_other_trip(20, now);
+    end.on_other_trip(4_000, later);
+    assert!(!end.is_over(later));
+    end.on_other_trip(20, later);
+    assert!(end.is_over(later));
+}
+
+#[test]
 fn a_receiver_keeps_a_limited_number_of_bytes_behind_a_missing_segment() {
     let Pair { ends: [_, mut end], now, .. } = transfer(GOOD, 1, 1);
     let bytes = &[7; 60_000];

@@ -22,6 +22,11 @@ impl Trip {
         Trip { mean: 8 * ms, deviation: 2 * ms, latest_ms: ms, max_retry_ms }
     }
 
+    /// Forgets the earlier samples.
+    pub(super) const fn restart(&mut self, ms: u64) {
+        *self = Trip::new(ms, self.max_retry_ms);
+    }
+
     pub(super) const fn add_sample(&mut self, ms: u64) {
         self.deviation = (3 * self.deviation + self.mean.abs_diff(8 * ms)) / 4;
         self.latest_ms = ms;

@@ -172,8 +172,11 @@ impl CatchUp {
         })
     }
 
-    /// Drops the channels to an earlier process of a peer that has answered a call.
-    pub(super) fn on_answer(&mut self, peer: Sender<'_>) {
+    /// Records that a peer has answered a call. Drops the channels to an earlier process of it.
+    pub(super) fn on_answer(&mut self, peer: Sender<'_>, trip_ms: u64, now: u64) {
+        for it in self.connections.iter_mut().filter(|it| it.transfer.peer() == Some(peer.short)) {
+            it.channel.on_other_trip(trip_ms, now);
+        }
         self.connections.retain(|it| {
             it.transfer.peer() != Some(peer.short) || it.listener.is_none_or(|it| it == peer.nonce)
         });
