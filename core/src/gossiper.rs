@@ -5,13 +5,16 @@
 //! | [`members`] | who is alive, from answers and gossiped [cards](card) |
 //! | [`route`] | at which address to call a member, and whether its link has room |
 //! | [`seeds`] | which addresses to try beside those of the members |
+//! | [`clock`], [`schedule`] | how much time has passed, and when an interval starts |
 //! | [`calls`] | when to repeat a call |
 //! | [`congestion`] | when an answer counts as lost |
+//! | [`arrival`], [`replies`] | what a message shows, and what its source gets in return |
 //! | [`pulls`] | from which peer to fetch updates next |
 //! | [`catch_up`] | which channels are open, and which one sends next |
 //! | [`transfer`], [`session`] | what the rounds on one channel prove |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`confirmation`] | whether a member holds all that this host has |
+//! | [`company`] | whether a host without a live member may still get one |
 //! | [`outlet`] | when the next datagram may leave |
 //! | [`readiness`] | whether the host has the state of its cluster |
 //! | [`report`], [`problem`] | what to tell the program |
@@ -23,9 +26,12 @@
 //!
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
+mod arrival;
 mod calls;
 pub(crate) mod card;
 mod catch_up;
+mod clock;
+mod company;
 mod compose;
 pub(crate) mod config;
 pub(crate) mod confirmation;
@@ -37,8 +43,10 @@ mod problem;
 mod pulls;
 mod pushes;
 mod readiness;
+mod replies;
 pub(crate) mod report;
 mod route;
+mod schedule;
 mod seeds;
 mod session;
 mod steps;
@@ -50,20 +58,23 @@ use core::time::Duration;
 
 use fastrand::Rng;
 
-use crate::config::millis;
 use crate::data::Data;
 use crate::error::Error;
+use crate::gossiper::arrival::Arrival;
 use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
-use crate::gossiper::catch_up::{Answerer, CatchUp, Path};
+use crate::gossiper::catch_up::{CatchUp, Path};
+use crate::gossiper::clock::{Clock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, Next, farewell_ticket};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::problem::Problem;
-use crate::gossiper::pulls::{Running, Waiting};
+use crate::gossiper::pulls::{Repeat, Running, Waiting};
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::readiness::Readiness;
+use crate::gossiper::replies::Replier;
 use crate::gossiper::report::{GossiperMember, Traffic};
+use crate::gossiper::schedule::{Schedule, Turn};
 use crate::gossiper::seeds::Seeds;
 use crate::gossiper::session::Surroundings;
 use crate::gossiper::steps::stays;
@@ -72,19 +83,12 @@ use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::steps::Answer;
-use crate::round::packing::MAX_AMPLIFICATION;
 use crate::round::terms::Terms;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::Stage;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::Kind;
 use crate::wire::packet::Packet;
 use crate::wire::short::{ShortId, short_id};
-
-/// The longest time between two ticks of the host.
-const TICK_MS: u64 = 1000;
-
-/// A silent seed or a failed member is tried in one of this many rounds.
-const LOST_EVERY: u64 = 5;
 
 /// By default, a host keeps the program's broadcasts for at least this many intervals.
 const KEPT_ROUNDS: u64 = 20;
@@ -137,12 +141,11 @@ pub struct Gossiper {
     readiness: Readiness,
     traffic: Traffic,
     waiting: Waiting,
-    /// The program's time at the last call.
-    wall_ms: Option<u64>,
+    clock: Clock,
+    schedule: Schedule,
     now: u64,
     /// The earliest time at which the gossiper has work to do.
     due: u64,
-    next_round: u64,
     /// The time at which the gossiper has noticed that its host is closed.
     stopped_at: Option<u64>,
 }
@@ -185,10 +188,10 @@ impl Gossiper {
             readiness: Readiness::new(pace),
             traffic: Traffic::default(),
             waiting: Waiting::default(),
-            wall_ms: None,
+            clock: Clock::new(pace),
+            schedule: Schedule::new(pace),
             now: 0,
             due: 0,
-            next_round: 0,
             stopped_at: None,
         })
     }
@@ -279,13 +282,9 @@ impl Gossiper {
     /// waits for its failed members and its silent seeds, because it may itself be cut off. If it
     /// has left, it waits for its stopped members too.
     pub fn has_left(&self, host: &Host) -> bool {
-        let may_get_a_peer = self.members.has_failed_ones()
-            || self.members.has_stopped_ones() && !host.has_stopped
-            || self.seeds.silent().next().is_some();
         let is_last = self.members.is_alone(host)
             && (host.has_stopped || !self.is_searching(host))
-            && !(may_get_a_peer
-                && (host.unexpired_write_count() > 0 || host.has_unacked_messages()));
+            && !company::must_await_absent(host, &self.members, &self.seeds);
         !stays(host)
             && (is_last && host.has_stopped || !self.pushes.has_news(&host.data))
             && self.outlet.wait_ms().is_none()
@@ -302,25 +301,12 @@ impl Gossiper {
 
     /// Whether the host may still discover members through its seed addresses.
     fn is_searching(&self, host: &Host) -> bool {
-        // A seed counts as a member only once its card has arrived, which can be long after its
-        // first answer. So keep searching, unless that seed has stopped running.
-        let has_ended = |short| host.view().copies.at(short).is_some_and(|copy| !copy.is_running());
-        // A seed without a gossiper never sends a card. A leaving host stops waiting once that seed
-        // has acknowledged its map, unless it has shared writes, which such a seed cannot confirm.
-        let has_all = |short| {
-            host.data.state.own_map.acks.of(&host.view().copies, short)
-                == Some(host.view().own().max_version)
-                && !stays(host)
-                && host.unexpired_write_count() == 0
-        };
-        // A seed that has led to this host itself may lead to a member next time.
-        let own = host.view().own_short();
-        let is_known = |it| if it == own { self.is_ready() } else { has_ended(it) || has_all(it) };
+        let may_join = |peer| company::may_become_member(host, peer, self.is_ready());
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
         self.calls.is_searching()
             || self.catch_up.is_pulling()
             || !self.seeds.are_tried()
-            || self.members.live_count() == 0 && !heard.all(is_known)
+            || self.members.live_count() == 0 && heard.any(may_join)
     }
 
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
@@ -339,46 +325,19 @@ impl Gossiper {
         }
     }
 
-    /// Advances the time. A jump of the clock or a pause of the process counts only as a short
-    /// time, so that it does not make the members seem to have failed.
     fn tick(&mut self, host: &mut Host, now: Duration) {
-        let (wall_ms, before) = (millis(now), self.wall_ms);
-        // Ignore a time slightly before the last one: threads can pass their times out of order.
-        if before.is_none_or(|before| !(wall_ms..wall_ms.saturating_add(TICK_MS)).contains(&before))
-        {
-            self.wall_ms = Some(wall_ms);
-            let passed_ms = before.map_or(0, |before| wall_ms.saturating_sub(before));
-            if passed_ms > self.pace.timeout_ms {
-                // The peers have given up their channels to this host.
-                self.catch_up.clear();
-            }
-            let step = passed_ms.min(self.pace.interval_ms.max(self.pace.timeout_ms / 10));
-            self.now += step;
-            self.outlet.on_time(step);
-            host.tick(now);
+        let Some(step) = self.clock.advance(now) else { return };
+        if step.ends_pause {
+            // The peers have given up their channels to this host.
+            self.catch_up.clear();
         }
+        self.now += step.ms;
+        self.outlet.on_time(step.ms);
+        host.tick(now);
     }
 
     fn call(&mut self, callee: Callee, purpose: Purpose) {
         self.calls.start(callee, purpose, self.rng.u64(..), self.now);
-    }
-}
-
-/// A datagram with a message.
-struct Arrival<'a> {
-    message: Message<'a>,
-    source: &'a [u8],
-    len: usize,
-    /// The call of this host that the message answers.
-    call: Option<Call>,
-}
-
-impl Arrival<'_> {
-    /// How long the call would have taken if its answer had `budget` bytes, and this host's own
-    /// link were the slow one. 0 without a call.
-    fn full_trip_ms(&self, budget: usize) -> u64 {
-        let trip_ms = self.call.as_ref().map_or(0, |call| call.callee.trip_ms);
-        trip_ms * budget.max(self.len) as u64 / self.len as u64
     }
 }
 
@@ -399,7 +358,9 @@ impl Gossiper {
         }
         steps::spare_closed_host(host, &mut message);
         let call = self.calls.on_answer(&message, bytes.len(), source, self.now);
-        self.on_message(host, &Arrival { message, source, len: bytes.len(), call }, terms);
+        let is_sealed = terms.is_sealed;
+        let arrival = Arrival { message, source, len: bytes.len(), is_sealed, call };
+        self.on_message(host, &arrival, terms);
         Ok(())
     }
 
@@ -429,10 +390,11 @@ impl Gossiper {
     /// Handles a message in this order: what it proves about its sender, its updates, what these
     /// prove about the two states, the reply, and the rest of the round.
     fn on_message(&mut self, host: &mut Host, arrival: &Arrival<'_>, mut terms: Terms) {
-        let Arrival { message, source, call, .. } = arrival;
+        let Arrival { message, call, .. } = arrival;
+        let is_loading = !self.is_ready() && self.catch_up.is_pulling();
         match call {
             Some(call) => self.on_answer(host, call, message.sender.short),
-            None => self.on_request(host, message, &mut terms),
+            None => self.replier().on_request(host, message, is_loading, &mut terms),
         }
         terms.stage = self.readiness.stage();
         terms.accepts_channels = stays(host);
@@ -442,43 +404,23 @@ impl Gossiper {
         }
         self.follow_peer(host, arrival, &answer);
         let mut goal = self.follow_request_to_confirm(host, arrival, &answer);
-        let reply_len = self.reply(host, message, source, answer.message.take(), &answer, &terms);
-        if goal.is_none() && self.needs_channel(host, arrival, &answer) {
-            goal = Some(Goal::Pull);
+        let reply_len = self.replier().reply(host, arrival, &mut answer, &terms);
+        if !host.has_stopped && arrival.needs_channel(&answer, self.readiness.stage()) {
+            goal.get_or_insert(Goal::Pull);
         }
-        let has_opened =
-            goal.is_some_and(|it| self.open(host, arrival, it, &answer, &terms, reply_len));
-        if !has_opened && (goal.is_some() || self.is_behind(message, &answer)) {
+        if let Some(goal) = goal {
+            let has_opened = self.open(host, arrival, goal, &answer, reply_len);
+            if !has_opened {
+                self.pull_again(arrival, reply_len > 0);
+            }
+        } else if arrival.has_more(&answer, self.readiness.is_loading(self.now)) {
             self.pull_again(arrival, reply_len > 0);
         }
     }
 
-    /// Handles a message that answers no call, and sets the size and the section `call` of its
-    /// answer.
-    fn on_request(&mut self, host: &Host, message: &Message<'_>, terms: &mut Terms) {
-        let section = Extensions::call(message);
-        // A call to a member has reached another host, or has come back to this one.
-        if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token }) = section
-            && let Some(called) = self.calls.called(token, self.now)
-        {
-            self.members.on_wrong_host(called, self.now);
-        }
-        let lacks = stays(host).then_some(0);
-        terms.call = match section {
-            Some(CallSection::Ask { token }) => Some(CallSection::Answer { token, lacks }),
-            // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
-            _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
-            _ => None,
-        };
-        // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
-        let is_members_round = message.kind == Kind::Syn
-            && section.is_some()
-            && Extensions::stage(message) == Stage::Ready;
-        let is_loading = !self.is_ready() && self.catch_up.is_pulling();
-        if !self.outlet.has_room_for_answer() || is_loading && is_members_round {
-            terms.budget = 0;
-            terms.full_budget = 0;
-        }
+    fn replier(&mut self) -> Replier<'_> {
+        let Gossiper { pace, rng, members, calls, outlet, now, .. } = self;
+        Replier { pace: *pace, rng, members, calls, outlet, now: *now }
     }
 
     /// The called address leads to this host itself, or to another process with its id.
@@ -531,42 +473,6 @@ impl Gossiper {
         None
     }
 
-    /// Sends the reply to a message. Returns the bytes that its source gets, or may get.
-    fn reply(
-        &mut self,
-        host: &mut Host,
-        message: &Message<'_>,
-        source: &[u8],
-        mut reply: Option<Vec<u8>>,
-        answer: &Answer,
-        terms: &Terms,
-    ) -> usize {
-        let section = Extensions::call(message);
-        let is_call = matches!(section, Some(CallSection::Ask { .. }));
-        // A gossiper repeats a call that gets no reply, so another datagram can take its place.
-        if (is_call || reply.is_none()) && self.challenge(message.sender.short, source) {
-            return self.pace.budget;
-        }
-        if is_call && message.kind == Kind::Ack && host.view().count() == 1 {
-            // The members of a host that has lost its state may send it nothing but pings.
-            self.call(Callee::stranger(source.into(), &self.pace), Purpose::Challenge);
-            return self.pace.budget;
-        }
-        let can_confirm = message.kind == Kind::Ack && stays(host);
-        let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
-        if reply.is_none()
-            && let Some(section) = section
-            && let Some(pong) = self.on_signal(host, section, lacks)
-            && self.outlet.has_room_for_pong()
-        {
-            reply = Some(compose::signal(&mut host.data, terms, pong));
-        }
-        let Some(reply) = reply else { return 0 };
-        let len = reply.len();
-        self.outlet.add(source, reply);
-        len
-    }
-
     /// Records that `peer` has answered a call, which proves its life and its address.
     fn on_answer(&mut self, host: &mut Host, call: &Call, peer: ShortId) {
         let address = &call.callee.address;
@@ -582,69 +488,10 @@ impl Gossiper {
             self.call(call.callee.clone(), Purpose::Pull);
         }
     }
-
-    /// Pings the source of a member's datagram, if the member is not known to answer anywhere.
-    ///
-    /// Returns whether that ping takes the place of the reply. A source can be forged, so it gets
-    /// one datagram for each that it sends.
-    fn challenge(&mut self, peer: ShortId, sender: &[u8]) -> bool {
-        let (Some(member), Some(route)) = (self.members.callee(peer), self.members.route(peer))
-        else {
-            return false;
-        };
-        let is_other = member.address != sender;
-        let is_needed = self.members.has_failed(peer) || is_other && route.is_broken();
-        let source = Callee { address: sender.into(), ..member };
-        is_needed
-            && self.calls.start(source, Purpose::Challenge, self.rng.u64(..), self.now)
-            && is_other
-    }
-
-    /// Handles the section `call` of a message that the round does not answer, such as a ping.
-    /// Returns the section to send back.
-    fn on_signal(
-        &mut self,
-        host: &mut Host,
-        section: CallSection,
-        lacks: Option<u16>,
-    ) -> Option<CallSection> {
-        match section {
-            CallSection::Ask { token } => Some(CallSection::Answer { token, lacks }),
-            CallSection::Answer { .. } => None,
-            CallSection::Probe { token, member } => {
-                // The sender cannot reach `member`. Ping that member, and reply at once with the
-                // age of its last answer. The sender's next probe gets the ping's result.
-                self.call(self.members.undoubted(member)?, Purpose::Ping);
-                Some(CallSection::Witness {
-                    token,
-                    age_ms: self.members.silence_ms(member, self.now)?,
-                })
-            }
-            CallSection::Witness { token, age_ms } => {
-                let member = self.calls.on_witness(token, age_ms, self.now)?;
-                self.members.on_sign_of_life(host, member, self.now);
-                None
-            }
-        }
-    }
 }
 
 // Catching up.
 impl Gossiper {
-    /// Whether the answer to a call has left something, and its sender accepts channels.
-    fn needs_channel(&self, host: &Host, arrival: &Arrival<'_>, answer: &Answer) -> bool {
-        let message = &arrival.message;
-        let is_answer = arrival.call.is_some() && message.kind == Kind::SynAck;
-        // An update that the host refuses would come again on the channel, and in full.
-        if !is_answer || !Extensions::accepts_channels(message) || answer.cx.has_skipped {
-            return false;
-        }
-        // A peer that is still loading differs in much, and rarely has anything new.
-        let may_be_ahead = Extensions::stage(message) >= self.readiness.stage();
-        let is_needed = message.more.is_some() || is_partial(message, answer) && may_be_ahead;
-        is_needed && !host.has_stopped
-    }
-
     /// Opens a channel to the source of an answer, which has got `reply_len` bytes in return.
     fn open(
         &mut self,
@@ -652,28 +499,14 @@ impl Gossiper {
         arrival: &Arrival<'_>,
         goal: Goal,
         answer: &Answer,
-        terms: &Terms,
         reply_len: usize,
     ) -> bool {
-        let Arrival { message, source, len, call: Some(call) } = arrival else { return false };
-        let trip_ms = call.callee.trip_ms;
+        let Some(peer) = arrival.answerer(answer, reply_len) else { return false };
         let full_trip_ms = arrival.full_trip_ms(self.pace.budget);
-        let is_admitted = self.pulls().admit(Some(message.sender.short), full_trip_ms);
+        let is_admitted = self.pulls().admit(Some(peer.sender.short), full_trip_ms);
         if matches!(goal, Goal::Pull) && !is_admitted {
             return false;
         }
-        let mut credit = usize::MAX;
-        if call.callee.address != *source {
-            credit = (MAX_AMPLIFICATION * len).saturating_sub(reply_len);
-        }
-        let path = Path { address: source.to_vec(), is_sealed: terms.is_sealed };
-        let peer = Answerer {
-            sender: message.sender,
-            path,
-            trip_ms,
-            credit,
-            differs_much: is_partial(message, answer),
-        };
         host.reconciler.end_sweep();
         self.catch_up.open(host, peer, goal, self.now)
     }
@@ -683,35 +516,15 @@ impl Gossiper {
         Running { calls: &self.calls, catch_up: &self.catch_up, is_ready, now: self.now }
     }
 
-    /// Whether the sender of a message has more updates.
-    fn is_behind(&self, message: &Message<'_>, answer: &Answer) -> bool {
-        let is_push = message.kind == Kind::Ack && message.heard.is_none();
-        answer.again
-            || self.readiness.is_loading(self.now) && answer.cx.is_news
-            || is_push && (message.more.is_some() || answer.cx.has_skipped)
-    }
-
     /// Plans another round with the sender of a message.
     fn pull_again(&mut self, arrival: &Arrival<'_>, has_replied: bool) {
-        let peer = arrival.message.sender.short;
-        let stranger = |address: &[u8]| Callee::stranger(address.into(), &self.pace);
-        let is_unproven = |called: &[u8]| {
-            let route = self.members.route(peer);
-            route.is_none_or(|it| it.address() != called && it.answered_at().is_none())
-        };
-        let callee = match (&arrival.call, self.members.callee(peer)) {
-            (Some(Call { callee, .. }), _) if is_unproven(&callee.address) => {
-                stranger(&callee.address)
+        match pulls::repeat(arrival, &self.members, &self.pace) {
+            Repeat::Pull(callee) => {
+                self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget));
             }
-            (_, Some(member)) => member,
-            _ if has_replied => return,
-            // The source can be forged, so it gets one datagram, of a limited size.
-            _ if MAX_AMPLIFICATION * arrival.len >= self.pace.budget => {
-                return self.call(stranger(arrival.source), Purpose::Once);
-            }
-            _ => return self.call(stranger(arrival.source), Purpose::Challenge),
-        };
-        self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget));
+            Repeat::InPlaceOfReply(callee, purpose) if !has_replied => self.call(callee, purpose),
+            Repeat::InPlaceOfReply(..) => {}
+        }
     }
 
     fn start_waiting_pull(&mut self) {
@@ -732,7 +545,7 @@ impl Gossiper {
     /// Does what is due. Verdicts come first, because they change the card and the choice of peers.
     /// Then the outlet goes to pushes, to calls, and last to the channels, which take any room.
     fn work(&mut self, host: &mut Host) {
-        let is_round_due = self.now >= self.next_round;
+        let is_round_due = self.now >= self.schedule.due();
         self.judge_members(host, is_round_due);
         while let Some(seed) = self.seeds.take_new() {
             self.calls.end_seed(&seed);
@@ -760,7 +573,7 @@ impl Gossiper {
         let asking = Some(self.confirmations.due());
         let later = [self.members.due(host), self.pushes.due(&host.data), asking];
         let later = later.into_iter().flatten().filter(|at| *at > self.now);
-        later.chain(calls).chain(channels).fold(self.next_round, u64::min)
+        later.chain(calls).chain(channels).fold(self.schedule.due(), u64::min)
     }
 
     /// Reads the cards and the calls without an answer, and publishes the host's own card.
@@ -812,18 +625,11 @@ impl Gossiper {
 
     /// Starts the rounds of one interval. They also test whether the called members are alive.
     fn start_rounds(&mut self, host: &mut Host) {
-        let (interval_ms, own) = (self.pace.interval_ms, host.view().own_short());
-        let len = if self.next_round == 0 {
-            // Hosts that start together must not stay in step.
-            self.rng.u64(1..=interval_ms)
-        } else if self.readiness.stage() == Stage::Searched && self.members.live_count() == 0 {
-            // The seeds may have led to this host only by chance.
-            self.pace.retry_ms()
-        } else {
-            interval_ms
-        };
-        self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
-        let interval = self.wall_ms.unwrap_or(0) / interval_ms;
+        let has_searched = self.readiness.stage() == Stage::Searched;
+        let has_found_nobody = has_searched && self.members.live_count() == 0;
+        self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
+        let own = host.view().own_short();
+        let interval = self.clock.interval();
         let mut callees = Vec::from_iter(self.members.for_interval(own, interval));
         // Some calls are unanswered, so the chosen member may be down too. Call two more.
         if self.calls.has_overdue() {
@@ -845,51 +651,19 @@ impl Gossiper {
                 self.call(callee, Purpose::Ping);
             }
         }
-        self.call_outsiders(own, interval);
-    }
-
-    /// Looks for hosts beyond the live members, which heals partitions.
-    fn call_outsiders(&mut self, own: ShortId, interval: u64) {
-        // The members take turns, so that some member looks in every interval.
-        let count = self.members.live_count() as u64 + 1;
-        let rank = self.members.rank(own) as u64;
-        let is_in_reach = |short| short == own || self.members.is_in_reach(short);
-        let mut addresses = Vec::new();
-        // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
-        let is_new = count == 1
-            || self.readiness.stage() == Stage::Searched && self.calls.has_room(self.now);
-        if is_new || (interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY) {
-            addresses.push(self.seeds.any_working(&mut self.rng, is_in_reach));
-        }
-        if (interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
-            addresses.push(self.seeds.next_lost(is_in_reach));
-            match self.members.any_absent(&mut self.rng) {
-                Some(member) => self.call(member, Purpose::Once),
-                None => addresses.push(self.members.any_evicted(&mut self.rng, self.now)),
-            }
-        }
-        for address in addresses.into_iter().flatten() {
-            self.call(Callee::stranger(address, &self.pace), Purpose::Once);
+        let is_looking = has_searched && self.calls.has_room(self.now);
+        let turn = Turn { own, interval, is_looking };
+        let Gossiper { schedule, members, seeds, rng, now, .. } = self;
+        for callee in schedule.outsiders(&turn, members, seeds, rng, *now) {
+            self.call(callee, Purpose::Once);
         }
     }
 
     fn push(&mut self, data: &mut Data) {
         let is_loading_from =
             |peer| self.catch_up.is_receiving_from(peer) || self.calls.is_pulling_from(peer);
-        let Some(push) = self.pushes.next(data, &self.pace, self.now, is_loading_from) else {
-            return;
-        };
-        // With this fanout, a change misses some host of the cluster in about one of twenty cases.
-        let fanout = (self.members.live_count() + 1).ilog2() as usize + 2;
-        // If this host leaves, tell all members. A member that first sees a later process with the
-        // same id would conclude that this process has crashed.
-        let fanout = if push.is_departure { usize::MAX } else { fanout };
-        let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
-        for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
-            let Some(member) = callee.member else { continue };
-            if push.is_departure || self.members.spend(member, push.message.len(), self.now) {
-                self.outlet.add(&callee.address, push.message.clone());
-            }
+        if let Some(news) = self.pushes.next(data, &self.pace, self.now, is_loading_from) {
+            news.send(&mut self.members, &mut self.outlet, &mut self.rng, self.now);
         }
     }
 
@@ -937,11 +711,6 @@ impl Gossiper {
             }
         }
     }
-}
-
-/// Whether a round has not found all differences, by its SynAck and this host's answer to that.
-fn is_partial(message: &Message<'_>, answer: &Answer) -> bool {
-    answer.cx.is_partial || Extensions::swept(message).is_some()
 }
 
 /// Counts a message that the gossiper drops, and warns of it.

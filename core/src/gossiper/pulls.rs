@@ -3,8 +3,12 @@
 
 use alloc::vec::Vec;
 
-use crate::gossiper::calls::{Callee, Calls};
+use crate::gossiper::arrival::Arrival;
+use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
 use crate::gossiper::catch_up::CatchUp;
+use crate::gossiper::config::Pace;
+use crate::gossiper::members::Members;
+use crate::round::packing::MAX_AMPLIFICATION;
 use crate::wire::short::ShortId;
 
 /// The most pulls that run at a time, and the most that wait.
@@ -15,6 +19,31 @@ const MAX_PULLS: usize = 8;
 const SLOW_TRIPS: u64 = 2;
 const SLOW_TRIPS_WHILE_LOADING: u64 = 16;
 const SLOW_MARGIN_MS: u64 = 10;
+
+/// How to get more updates from the sender of a message.
+pub(super) enum Repeat {
+    /// By a pull, as soon as one may start.
+    Pull(Callee),
+    /// By a single datagram of a limited size to the source, which can be forged.
+    InPlaceOfReply(Callee, Purpose),
+}
+
+pub(super) fn repeat(arrival: &Arrival<'_>, members: &Members, pace: &Pace) -> Repeat {
+    let peer = arrival.message.sender.short;
+    // Keep to the called address, unless the member is known to answer at its own.
+    if let Some(Call { callee, .. }) = &arrival.call {
+        let route = members.route(peer);
+        if route.is_none_or(|it| it.address() != callee.address && it.answered_at().is_none()) {
+            return Repeat::Pull(Callee::stranger(callee.address.clone(), pace));
+        }
+    }
+    if let Some(member) = members.callee(peer) {
+        return Repeat::Pull(member);
+    }
+    let has_room_for_syn = MAX_AMPLIFICATION * arrival.len >= pace.budget;
+    let purpose = if has_room_for_syn { Purpose::Once } else { Purpose::Challenge };
+    Repeat::InPlaceOfReply(Callee::stranger(arrival.source.into(), pace), purpose)
+}
 
 /// The pulls that are under way, in datagrams or on channels.
 pub(super) struct Running<'a> {

@@ -7,10 +7,14 @@
 use alloc::vec::Vec;
 use core::mem;
 
+use fastrand::Rng;
+
 use crate::data::Data;
 use crate::data::outbox::Item;
 use crate::gossiper::card::card_of;
 use crate::gossiper::config::Pace;
+use crate::gossiper::members::Members;
+use crate::gossiper::outlet::Outlet;
 use crate::maps::log::scan::Quota;
 use crate::stream::pusher::{Mark, put_outbox, put_own};
 use crate::wire::ages::{AgeLine, Ages};
@@ -26,11 +30,30 @@ const BUDGETS_PER_INTERVAL: u64 = 2;
 const RESERVED_LEN: usize = More::LEN + 8 + Ages::BARE_LEN;
 
 pub(super) struct News {
-    pub(super) message: Vec<u8>,
+    message: Vec<u8>,
     /// The member from which all of these changes came, if there is one. It needs no push.
-    pub(super) source: Option<ShortId>,
+    source: Option<ShortId>,
     /// Whether the push announces that this host has left or stopped.
-    pub(super) is_departure: bool,
+    is_departure: bool,
+}
+
+impl News {
+    /// Sends the push to random members, as far as the links have room.
+    pub(super) fn send(&self, members: &mut Members, outlet: &mut Outlet, rng: &mut Rng, now: u64) {
+        let len = self.message.len();
+        // With this fanout, a change misses some host of the cluster in about one of twenty cases.
+        let fanout = (members.live_count() + 1).ilog2() as usize + 2;
+        // If this host leaves, tell all members. A member that first sees a later process with the
+        // same id would conclude that this process has crashed.
+        let fanout = if self.is_departure { usize::MAX } else { fanout };
+        let fanout = fanout.min(outlet.spare_bytes() / 2 / len);
+        for callee in members.pick(rng, fanout, |short| Some(short) != self.source) {
+            let Some(member) = callee.member else { continue };
+            if self.is_departure || members.spend(member, len, now) {
+                outlet.add(&callee.address, self.message.clone());
+            }
+        }
+    }
 }
 
 #[derive(Debug)]

@@ -1,0 +1,74 @@
+//! A datagram with a message, and what it shows about the state of its sender.
+
+use crate::gossiper::calls::Call;
+use crate::gossiper::catch_up::{Answerer, Path};
+use crate::host::steps::Answer;
+use crate::round::packing::MAX_AMPLIFICATION;
+use crate::wire::call::Stage;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message};
+
+pub(super) struct Arrival<'a> {
+    pub(super) message: Message<'a>,
+    pub(super) source: &'a [u8],
+    pub(super) len: usize,
+    pub(super) is_sealed: bool,
+    /// The call of this host that the message answers.
+    pub(super) call: Option<Call>,
+}
+
+// Each `answer` is the result of applying the message.
+impl Arrival<'_> {
+    /// How long the call would have taken if its answer had `budget` bytes, and this host's own
+    /// link were the slow one. 0 without a call.
+    pub(super) fn full_trip_ms(&self, budget: usize) -> u64 {
+        let trip_ms = self.call.as_ref().map_or(0, |call| call.callee.trip_ms);
+        trip_ms * budget.max(self.len) as u64 / self.len as u64
+    }
+
+    /// Whether the sender has more updates. A host that `is_loading` assumes so after any news.
+    pub(super) fn has_more(&self, answer: &Answer, is_loading: bool) -> bool {
+        let message = &self.message;
+        let is_push = message.kind == Kind::Ack && message.heard.is_none();
+        answer.again
+            || is_loading && answer.cx.is_news
+            || is_push && (message.more.is_some() || answer.cx.has_skipped)
+    }
+
+    /// Whether the answer to a call has left something, and its sender accepts channels. This host
+    /// is at `stage`.
+    pub(super) fn needs_channel(&self, answer: &Answer, stage: Stage) -> bool {
+        let message = &self.message;
+        let is_answer = self.call.is_some() && message.kind == Kind::SynAck;
+        // An update that the host refuses would come again on the channel, and in full.
+        if !is_answer || !Extensions::accepts_channels(message) || answer.cx.has_skipped {
+            return false;
+        }
+        // A peer that is still loading differs in much, and rarely has anything new.
+        let may_be_ahead = Extensions::stage(message) >= stage;
+        message.more.is_some() || self.is_partial(answer) && may_be_ahead
+    }
+
+    /// Returns the other end for a channel, if the message answers a call. The source has got
+    /// `reply_len` bytes in return.
+    pub(super) fn answerer(&self, answer: &Answer, reply_len: usize) -> Option<Answerer<'_>> {
+        let callee = &self.call.as_ref()?.callee;
+        let mut credit = usize::MAX;
+        // Only the called address has shown that it receives. Any other source can be forged.
+        if callee.address != self.source {
+            credit = (MAX_AMPLIFICATION * self.len).saturating_sub(reply_len);
+        }
+        Some(Answerer {
+            sender: self.message.sender,
+            path: Path { address: self.source.into(), is_sealed: self.is_sealed },
+            trip_ms: callee.trip_ms,
+            credit,
+            differs_much: self.is_partial(answer),
+        })
+    }
+
+    /// Whether the round has not found all differences.
+    fn is_partial(&self, answer: &Answer) -> bool {
+        answer.cx.is_partial || Extensions::swept(&self.message).is_some()
+    }
+}

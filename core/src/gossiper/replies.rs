@@ -1,0 +1,145 @@
+//! Decides what the source of a datagram gets in return. A source can be forged, so it gets at most
+//! one datagram for each that it sends.
+
+use fastrand::Rng;
+
+use crate::gossiper::arrival::Arrival;
+use crate::gossiper::calls::{Callee, Calls, Purpose};
+use crate::gossiper::compose;
+use crate::gossiper::config::Pace;
+use crate::gossiper::members::Members;
+use crate::gossiper::outlet::Outlet;
+use crate::gossiper::steps::stays;
+use crate::host::Host;
+use crate::host::steps::Answer;
+use crate::round::terms::Terms;
+use crate::wire::call::{CallSection, Stage};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message};
+use crate::wire::short::ShortId;
+
+/// The parts that a reply concerns.
+pub(super) struct Replier<'a> {
+    pub(super) pace: Pace,
+    pub(super) rng: &'a mut Rng,
+    pub(super) members: &'a mut Members,
+    pub(super) calls: &'a mut Calls,
+    pub(super) outlet: &'a mut Outlet,
+    pub(super) now: u64,
+}
+
+impl Replier<'_> {
+    /// Handles a message that answers no call, and sets the size and the section `call` of its
+    /// answer. A host `is_loading` while a pull brings it the state for its start.
+    pub(super) fn on_request(
+        &mut self,
+        host: &Host,
+        message: &Message<'_>,
+        is_loading: bool,
+        terms: &mut Terms,
+    ) {
+        let section = Extensions::call(message);
+        // A call to a member has reached another host, or has come back to this one.
+        if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token }) = section
+            && let Some(called) = self.calls.called(token, self.now)
+        {
+            self.members.on_wrong_host(called, self.now);
+        }
+        let lacks = stays(host).then_some(0);
+        terms.call = match section {
+            Some(CallSection::Ask { token }) => Some(CallSection::Answer { token, lacks }),
+            // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
+            _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
+            _ => None,
+        };
+        // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
+        let is_members_round = message.kind == Kind::Syn
+            && section.is_some()
+            && Extensions::stage(message) == Stage::Ready;
+        if !self.outlet.has_room_for_answer() || is_loading && is_members_round {
+            terms.budget = 0;
+            terms.full_budget = 0;
+        }
+    }
+
+    /// Sends the reply to a message. Returns the bytes that its source gets, or may get.
+    pub(super) fn reply(
+        &mut self,
+        host: &mut Host,
+        arrival: &Arrival<'_>,
+        answer: &mut Answer,
+        terms: &Terms,
+    ) -> usize {
+        let Arrival { message, source, .. } = arrival;
+        let mut reply = answer.message.take();
+        let section = Extensions::call(message);
+        let is_call = matches!(section, Some(CallSection::Ask { .. }));
+        // A gossiper repeats a call that gets no reply, so another datagram can take its place.
+        if (is_call || reply.is_none()) && self.challenge(message.sender.short, source) {
+            return self.pace.budget;
+        }
+        if is_call && message.kind == Kind::Ack && host.view().count() == 1 {
+            // The members of a host that has lost its state may send it nothing but pings.
+            self.call(Callee::stranger(source.to_vec(), &self.pace), Purpose::Challenge);
+            return self.pace.budget;
+        }
+        let can_confirm = message.kind == Kind::Ack && stays(host);
+        let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
+        if reply.is_none()
+            && let Some(section) = section
+            && let Some(pong) = self.on_signal(host, section, lacks)
+            && self.outlet.has_room_for_pong()
+        {
+            reply = Some(compose::signal(&mut host.data, terms, pong));
+        }
+        let Some(reply) = reply else { return 0 };
+        let len = reply.len();
+        self.outlet.add(source, reply);
+        len
+    }
+
+    /// Pings the source of a member's datagram, if the member is not known to answer anywhere.
+    /// Returns whether that ping takes the place of the reply.
+    fn challenge(&mut self, peer: ShortId, source: &[u8]) -> bool {
+        let Some(member) = self.members.callee(peer) else { return false };
+        let Some(route) = self.members.route(peer) else { return false };
+        let is_other = member.address != source;
+        let is_needed = self.members.has_failed(peer) || is_other && route.is_broken();
+        if !is_needed {
+            return false;
+        }
+        let callee = Callee { address: source.into(), ..member };
+        let has_started = self.call(callee, Purpose::Challenge);
+        has_started && is_other
+    }
+
+    /// Handles the section `call` of a message that the round does not answer, such as a ping.
+    /// Returns the section to send back.
+    fn on_signal(
+        &mut self,
+        host: &mut Host,
+        section: CallSection,
+        lacks: Option<u16>,
+    ) -> Option<CallSection> {
+        match section {
+            CallSection::Ask { token } => Some(CallSection::Answer { token, lacks }),
+            CallSection::Answer { .. } => None,
+            CallSection::Probe { token, member } => {
+                // The sender cannot reach `member`. Ping that member, and reply at once with the
+                // age of its last answer. The sender's next probe gets the ping's result.
+                self.call(self.members.undoubted(member)?, Purpose::Ping);
+                let age_ms = self.members.silence_ms(member, self.now)?;
+                Some(CallSection::Witness { token, age_ms })
+            }
+            CallSection::Witness { token, age_ms } => {
+                let member = self.calls.on_witness(token, age_ms, self.now)?;
+                self.members.on_sign_of_life(host, member, self.now);
+                None
+            }
+        }
+    }
+
+    fn call(&mut self, callee: Callee, purpose: Purpose) -> bool {
+        self.calls.start(callee, purpose, self.rng.u64(..), self.now)
+    }
+}
