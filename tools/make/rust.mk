@@ -5,7 +5,9 @@
 cargo-test := $(isolated) $(CARGO) test -q --no-fail-fast
 
 # The examples come first, because their build could replace the C library under the running tests.
+# A test reads the manifests of all crates, which `cargo tree` downloads.
 test-programs: | examples-cargo
+	@$(CARGO) tree -q --workspace >/dev/null
 	$(CARGO) test -q --no-run
 
 test-rust: test-programs ## Runs `cargo test`. ONLY=NAME selects tests

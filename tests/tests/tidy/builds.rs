@@ -18,7 +18,7 @@ fn cargo(directory: &Path, arguments: &[&str]) -> String {
 
 /// Lists the crates of a build, each with its features.
 fn crates(selection: &[&str]) -> BTreeSet<String> {
-    let tree = ["tree", "--offline", "--prefix=none", "--format={p} [{f}]"];
+    let tree = ["tree", "--locked", "--prefix=none", "--format={p} [{f}]"];
     let tree = cargo(&root(), &[&tree, selection].concat());
     tree.lines().map(|line| line.replace(" (*)", "")).collect()
 }
