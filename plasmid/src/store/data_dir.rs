@@ -184,7 +184,7 @@ impl DataDir {
             let number = slot.note.slot;
             let mut saving = self.saving();
             // Somebody may only have moved the former file, and could put it back.
-            if let Some(former) = saving.slot.replace(slot) {
+            if let Some(mut former) = saving.slot.replace(slot) {
                 former.erase();
             }
             saving.write_note(&self.place);

@@ -111,7 +111,7 @@ impl Worker {
     }
 
     /// The slot that has added to the total `name`. The key of a pack ends with it and four digits.
-    fn slot_of(&self, name: &str) -> Option<String> {
+    pub(super) fn slot_of(&self, name: &str) -> Option<String> {
         let mut keys = self.host.shared().entries().expect("no panic").into_iter();
         let (key, _) = keys.find(|(_, value)| String::from_utf8_lossy(value).contains(name))?;
         Some(String::from_utf8_lossy(&key[..key.len() - 4]).into())

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::mpsc;
 
 use fastrand::Rng;
 use plasmid_core::persist;
@@ -157,6 +158,73 @@ fn lose_files(search: &Search) {
     search.start();
     search.with_worker(|search, next| search.state().model.check(&next.found(), &worker.found()));
     search.end_all(true);
+}
+
+/// The reason why the file of a running process's slot has no note.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum NoNote {
+    NotYetWritten,
+    FailedNote,
+    FailedSave,
+}
+
+/// Deletes the keys and starts a sibling while a slot has no note. The sibling then saves the key
+/// that the slot has written last. Returns whether the next process continues that slot.
+fn continues_slot_of_deleted_keys(reason: NoNote) -> bool {
+    fn start(disk: &FakeDisk, number: u64) -> Worker {
+        Worker::start(disk.spawn(), Storage::Directory, number).expect("a start")
+    }
+    fn delete_keys_and_start(disk: &FakeDisk) -> Worker {
+        files_with(disk, ".keys").iter().for_each(|file| disk.remove(&file.path).expect("a file"));
+        start(disk, 3)
+    }
+    let add = |worker: &Worker, name: &str| {
+        worker.host.totals("hits/").add(name, 1, DAY).expect("room");
+        worker.slot_of(name).expect("a share")
+    };
+    let disk = FakeDisk::default();
+    let first = start(&disk, 1);
+    add(&first, "alone.");
+    first.sync().expect("room");
+    let slot = add(&first, "early.");
+    first.host.close().expect("room");
+
+    let (operator, (sender, siblings)) = (disk.clone(), mpsc::channel());
+    let mut has_acted = false;
+    disk.set_hook(Some(Box::new(move || {
+        if has_acted || !files_with(&operator, ".slot").iter().any(|it| it.bytes.is_empty()) {
+            return;
+        }
+        has_acted = true;
+        match reason {
+            NoNote::NotYetWritten => sender.send(delete_keys_and_start(&operator)).expect("a test"),
+            NoNote::FailedNote => operator.set_free_bytes(Some(0)),
+            NoNote::FailedSave => {}
+        }
+    })));
+    let owner = start(&disk, 2);
+    disk.set_hook(None);
+    if reason == NoNote::FailedSave {
+        disk.set_free_bytes(Some(0));
+        owner.host.shared().set("flag", "refused").expect_err("a full volume");
+    }
+    disk.set_free_bytes(None);
+    let sibling = siblings.try_recv().unwrap_or_else(|_| delete_keys_and_start(&disk));
+
+    assert_eq!(add(&owner, "late."), slot);
+    owner.host.shared().set("flag", "owner").expect("room");
+    sibling.host.shared().set("flag", "sibling").expect("room");
+    owner.disk.kill();
+    let next = start(&disk, 4);
+    assert!(!next.found().contains_key("early."));
+    add(&next, "next.") == slot
+}
+
+#[test]
+fn a_slot_gets_no_new_note_while_its_file_of_keys_is_gone() {
+    let mut reasons = vec![NoNote::NotYetWritten, NoNote::FailedNote, NoNote::FailedSave];
+    reasons.retain(|reason| continues_slot_of_deleted_keys(*reason));
+    assert_eq!(reasons, [], "a process continues a slot without all its adds");
 }
 
 #[test]

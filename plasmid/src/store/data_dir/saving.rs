@@ -66,7 +66,7 @@ impl Saving {
     pub(super) fn on_failure(&mut self, error: &Error) {
         let writes = self.failure.as_ref().map_or(0, |failure| failure.writes);
         self.failure = Some(Failure { error: error.clone(), writes });
-        if let Some(slot) = &self.slot {
+        if let Some(slot) = &mut self.slot {
             slot.erase();
         }
     }
@@ -74,7 +74,7 @@ impl Saving {
     /// Lets the next process continue the slot, unless a save has failed.
     pub(super) fn write_note(&mut self, place: &Place) {
         if let (Some(slot), Some(file), None) = (&mut self.slot, &self.file, &self.failure) {
-            slot.write_note(place, file.last_write());
+            slot.write_note(place, file);
         }
     }
 

@@ -14,9 +14,9 @@
 use std::path::PathBuf;
 
 use plasmid_core::persist;
-use plasmid_core::wire::ShortId;
 
 use crate::lock::Lock;
+use crate::store::data_dir::own_file::OwnFile;
 use crate::store::data_dir::place::{Place, SLOT};
 use crate::store::slot::Note;
 use crate::sys::file_system::{Access, File};
@@ -96,6 +96,8 @@ pub(super) struct SlotFile {
     file: File,
     path: PathBuf,
     pub(super) note: Note,
+    /// Whether the last write of the note has succeeded, and nothing has erased it since.
+    has_note: bool,
 }
 
 impl SlotFile {
@@ -105,7 +107,7 @@ impl SlotFile {
         // No power cut may bring the file of the predecessor back.
         let synced = file.sync_name(&place.path);
         match synced.and_then(|()| Note::begin(&*place.fs, &*file, predecessor)) {
-            Ok(note) => Some(SlotFile { file, path, note }),
+            Ok(note) => Some(SlotFile { file, path, note, has_note: false }),
             Err(_) => {
                 let _ = place.fs.remove(&path);
                 None
@@ -113,15 +115,21 @@ impl SlotFile {
         }
     }
 
-    /// Notes that the directory has all writes of this process up to `last_write`, if it has any.
-    pub(super) fn write_note(&mut self, place: &Place, last_write: Option<(ShortId, u64)>) {
-        if let Some((key, version)) = last_write {
+    /// Notes that the directory has all writes of this process up to the last one in `keys`.
+    ///
+    /// If `keys` is deleted, a starting process [ends](FoundSlots::end_incomplete) the slot, but
+    /// only if it finds a note. So a file without a note gets one only while `keys` is in place.
+    pub(super) fn write_note(&mut self, place: &Place, keys: &OwnFile) {
+        if let Some((key, version)) = keys.last_write() {
             self.note.last_write = [key, version, 0];
         }
-        let _ = self.note.write(&*place.fs, &*self.file);
+        if self.has_note || keys.is_untouched() {
+            self.has_note = self.note.write(&*place.fs, &*self.file).is_ok();
+        }
     }
 
-    pub(super) fn erase(&self) {
+    pub(super) fn erase(&mut self) {
+        self.has_note = false;
         Note::erase(&*self.file);
     }
 
