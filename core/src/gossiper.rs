@@ -508,6 +508,10 @@ impl Gossiper {
             return false;
         }
         host.reconciler.end_sweep();
+        if matches!(goal, Goal::Confirm(_)) {
+            // A pin can hold an older state than the one to confirm. A later pin cannot.
+            host.data.state.view.pins.release(peer.sender.short);
+        }
         self.catch_up.open(host, peer, goal, self.now)
     }
 

@@ -37,8 +37,15 @@ pub struct Confirmation {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claim {
     pub(super) ticket: u64,
-    /// The generation of this host at the first request.
+    /// The generation and the version of this host's map at the first request.
     pub(super) generation: u64,
+    pub(super) version: u64,
+}
+
+impl Claim {
+    fn new(ticket: u64, view: &View) -> Self {
+        Claim { ticket, generation: view.generation(), version: view.own().max_version }
+    }
 }
 
 /// What follows the answer to a request.
@@ -51,7 +58,7 @@ pub(super) enum Next {
 #[derive(Debug)]
 struct Request {
     ticket: u64,
-    generation: Option<u64>,
+    claim: Option<Claim>,
     /// The nonce of the process that has answered so far.
     process: Option<u64>,
     pages: Pages,
@@ -86,7 +93,7 @@ impl Confirmations {
 
     /// Records a request to a member. One that is already open goes on with its old ticket.
     pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
-        let request = Request { ticket, generation: None, process: None, pages: Pages::new() };
+        let request = Request { ticket, claim: None, process: None, pages: Pages::new() };
         self.requests.entry(member).or_insert(request);
     }
 
@@ -97,7 +104,7 @@ impl Confirmations {
     /// Prepares to call a member. Returns a page, if it gets one in place of an ordinary round.
     pub(super) fn prepare(&mut self, member: ShortId, view: &View, len: usize) -> Option<Writer> {
         let request = self.requests.get_mut(&member)?;
-        request.generation.get_or_insert(view.generation());
+        request.claim.get_or_insert(Claim::new(request.ticket, view));
         request.pages.next_page(view, len)
     }
 
@@ -120,9 +127,8 @@ impl Confirmations {
         if *request.process.get_or_insert(peer.nonce) != peer.nonce || has_dead_values {
             return Next::Nothing;
         }
-        let generation = request.generation.unwrap_or(host.generation());
-        let claim = Claim { ticket: request.ticket, generation };
-        if !host.is_accepted_in(generation) {
+        let claim = request.claim.unwrap_or(Claim::new(request.ticket, host.view()));
+        if !host.is_accepted_in(claim.generation) {
             return Next::Nothing;
         }
         if lacks > 0 && Extensions::accepts_channels(answer) {

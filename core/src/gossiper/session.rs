@@ -56,8 +56,6 @@ pub(super) struct Round {
     pub(super) updates: usize,
     /// Whether this host may have missed an update of the peer.
     pub(super) has_missed: bool,
-    /// Whether this host has sent a replaced value, so that the peer could finish it.
-    pub(super) has_sent_outdated: bool,
 }
 
 #[derive(Debug, Default)]
@@ -136,7 +134,6 @@ impl Session {
         {
             self.undecoded_cells = Some(cells);
         }
-        self.round.has_sent_outdated |= answer.cx.may_lack_more;
         if !stream.is_pull && !peer.is_pulling {
             self.round.lacks.add(mem::take(&mut answer.lacks), around.host.view().shared.newest());
             self.round.lacks.has_peer_skipped |= answer.has_peer_skipped;

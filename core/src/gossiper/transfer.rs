@@ -2,7 +2,8 @@
 //!
 //! A complete round has brought all that the peer had at its start. If this host sends too, it has
 //! offered the peer all that it had. If the peer lacked nothing, it holds that state. Otherwise the
-//! next round decides: the peer has refused what it lacks again, and holds the rest.
+//! next round decides: the peer has refused what it lacks again, and holds the rest. Further rounds
+//! follow while the peer has got only a part of each state of this host's map.
 
 use core::convert::Infallible;
 
@@ -48,7 +49,7 @@ enum End {
         stream: Stream,
         goal: Goal,
         peer: ShortId,
-        /// What the peer has lacked in the first round, if that was not enough.
+        /// What the peer has lacked in the last round, if that was not enough.
         offered: Option<Lacks>,
     },
     Responder(Exchange),
@@ -163,28 +164,61 @@ impl Transfer {
             }
             Goal::Confirm(claim) => claim,
         };
-        if offered.is_none() && !round.lacks.listed().is_empty() {
-            if round.has_sent_outdated {
-                return Some(Outcome::Unproven);
-            }
-            *offered = Some(round.lacks);
-            stream.gossip();
-            return None;
-        }
-        let offered = offered.take().unwrap_or_default();
-        let refuses = offered.refused(&round.lacks).into_iter().find(|it| is_own(host.view(), *it));
-        let is_proven = if refuses.is_some() {
-            // The peer can also lack a value again because it gets its fragments from another host.
-            round.lacks.has_peer_skipped
-        } else {
-            let acked = host.acked_version(&peer.id).unwrap_or(0);
-            !offered.leave_doubt(&round.lacks, host.view(), acked)
-        };
-        if !is_proven || !host.is_accepted_in(claim.generation) {
+        if !host.is_accepted_in(claim.generation) {
             return Some(Outcome::Unproven);
         }
+        let proof = match offered.take() {
+            None if round.lacks.listed().is_empty() => Proof::Holds,
+            None => Proof::NeedsRound,
+            Some(offered) => Proof::of_two_rounds(host, &peer.id, claim, offered, &round.lacks),
+        };
+        let refuses = match proof {
+            Proof::Holds => None,
+            Proof::Refuses(subject) => Some(subject),
+            Proof::Nothing => return Some(Outcome::Unproven),
+            Proof::NeedsRound => {
+                *offered = Some(round.lacks);
+                stream.gossip();
+                return None;
+            }
+        };
         let id = peer.id.clone();
         let ticket = claim.ticket;
         Some(Outcome::Confirmed(Confirmation { id, generation: peer.generation, ticket, refuses }))
+    }
+}
+
+/// What the rounds so far show about a claim.
+enum Proof {
+    Holds,
+    Refuses(ShortId),
+    NeedsRound,
+    /// A further round would probably show no more.
+    Nothing,
+}
+
+impl Proof {
+    fn of_two_rounds(
+        host: &Host,
+        peer: &[u8],
+        claim: Claim,
+        mut offered: Lacks,
+        next: &Lacks,
+    ) -> Proof {
+        let view = host.view();
+        let acked = host.acked_version(peer).unwrap_or(0);
+        if acked >= claim.version {
+            // The peer may never reach the latest version of a busy writer, and need not.
+            offered.remove_own_map(view);
+        }
+        match offered.refused(next).into_iter().find(|it| is_own(view, *it)) {
+            Some(subject) if next.has_peer_skipped => Proof::Refuses(subject),
+            // The peer can also lack a value again because it gets its fragments from another host.
+            Some(_) => Proof::Nothing,
+            None if !offered.leave_doubt(next, view, acked) => Proof::Holds,
+            None if next.has_peer_skipped => Proof::Nothing,
+            // The peer follows this host's map, and has yet to get a whole state of it.
+            None => Proof::NeedsRound,
+        }
     }
 }

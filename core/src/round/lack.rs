@@ -100,6 +100,10 @@ impl Lacks {
             && !refused.iter().any(|short| is_own(view, *short))
     }
 
+    pub(crate) fn remove_own_map(&mut self, view: &View) {
+        self.listed.retain(|lack| lack.is_shared || lack.subject.0 != view.own_short());
+    }
+
     fn of_own_map(&self, view: &View) -> Option<&Lack> {
         self.listed.iter().find(|lack| !lack.is_shared && lack.subject.0 == view.own_short())
     }

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use fastrand::Rng;
 use plasmid::{Config, DurableState, Error, Gossiper, Host, MemberState, Quorum};
 use plasmid_tests::datagrams::{Network, Process, name, options};
+use plasmid_tests::search;
 
 use super::VERDICT_MS;
 
@@ -218,4 +220,74 @@ fn a_wait_outlasts_a_compaction_that_removes_what_a_member_still_lacks() {
             assert_eq!(gossiper.host().read(count), Ok(Some(KEYS)), "{rewrite_step}");
         }
     }
+}
+
+/// A large value that the first host writes again and again. It starts with a serial number.
+#[derive(Debug)]
+struct Rewrites {
+    is_shared: bool,
+    len: usize,
+    every_ms: u64,
+    count: u64,
+}
+
+impl Rewrites {
+    fn write(&mut self, net: &mut Network<Program>) {
+        self.count += 1;
+        let mut value = vec![7; self.len];
+        value[..8].copy_from_slice(&self.count.to_be_bytes());
+        let write = |it: &mut plasmid_core::Host| match self.is_shared {
+            true => it.set_shared(b"large", &value, None),
+            false => it.set(b"large", &value),
+        };
+        net.processes[0].0.host().change(write).expect("open").expect("a write");
+    }
+
+    fn number_at(&self, host: &plasmid_core::Host) -> Option<u64> {
+        let value = match self.is_shared {
+            true => host.view().get_shared(b"large")?,
+            false => host.participant(b"h0")?.get(b"large")?,
+        };
+        Some(u64::from_be_bytes(*value.first_chunk()?))
+    }
+}
+
+search!(a_wait_ends_although_its_value_is_rewritten_faster_than_it_travels, quick: 12, long: 200);
+fn a_wait_ends_although_its_value_is_rewritten_faster_than_it_travels(runs: u64) {
+    super::seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let net = &mut cluster(seed);
+        let delay_ms = rng.u64(5..50);
+        net.delay_ms = (delay_ms, delay_ms);
+        let loss = [0.0, 0.1][rng.usize(..2)];
+        net.loss = Box::new(move |_, _| loss);
+        let len = [5_000, 20_000, 100_000][rng.usize(..3)];
+        let every_ms = [20, 50, 300][rng.usize(..3)];
+        let mut rewrites = Rewrites { is_shared: rng.bool(), len, every_ms, count: 0 };
+        for _ in 0..rng.u64(..20) {
+            rewrites.write(net);
+            net.pump(0);
+            net.run(every_ms);
+        }
+
+        rewrites.write(net);
+        let awaited = rewrites.count;
+        let host = net.processes[0].0.host().clone();
+        let all = Quorum::default().all_peers();
+        let waiting = host.begin_wait_seen_by(None, all).expect("a valid quorum");
+        let mut waited_ms = 0;
+        while !waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal") {
+            assert!(waited_ms < 20_000, "the wait stalls: {rewrites:?}");
+            net.pump(0);
+            net.run(10);
+            waited_ms += 10;
+            if waited_ms % rewrites.every_ms == 0 {
+                rewrites.write(net);
+            }
+        }
+        for Program(gossiper) in &net.processes {
+            let number = gossiper.host().read(|it| rewrites.number_at(it)).expect("it is open");
+            assert!(number >= Some(awaited), "{number:?} confirms {awaited}: {rewrites:?}");
+        }
+    });
 }
