@@ -65,6 +65,8 @@ struct Process {
 struct Post {
     process: usize,
     sender: Vec<u8>,
+    /// That id, and those to which renames have moved its map.
+    owners: Vec<Vec<u8>>,
     /// The generation and the version of the sender's map after the call.
     position: (u64, u64),
     member: Option<Vec<u8>>,
@@ -90,6 +92,10 @@ impl Post {
     fn is_before(&self, time_ms: u64, world: &World) -> bool {
         // Each host on its way can miss some time.
         self.sent_ms + IN_FLIGHT_MS + self.unseen_ms * world.machines.len() as u64 <= time_ms
+    }
+
+    fn is_owned_by(&self, ids: &[Vec<u8>]) -> bool {
+        self.owners.iter().any(|id| ids.contains(id))
     }
 
     fn is_for(&self, id: &[u8], reader: &Reader) -> bool {
@@ -120,7 +126,11 @@ impl Checker for Deliveries {
                 self.readers.retain(|(host, _), _| *host != at);
             }
             Event::Called(Call::Rename(id), Ok(_)) => {
-                self.processes[self.running[&at]].ids.push(id.clone());
+                let ids = &mut self.processes[self.running[&at]].ids;
+                for post in self.posts.iter_mut().filter(|post| post.is_owned_by(ids)) {
+                    post.owners.push(id.clone());
+                }
+                ids.push(id.clone());
                 // The process is no longer the member to which those messages were sent.
                 for (_, reader) in self.readers.iter_mut().filter(|(key, _)| key.0 == at) {
                     reader.owed.retain(|post| self.posts[*post].member.is_none());
@@ -131,6 +141,7 @@ impl Checker for Deliveries {
                 let post = Post {
                     process: self.running[&at],
                     sender: view.id().into(),
+                    owners: vec![view.id().into()],
                     position: (view.generation(), own(&view).max_version()),
                     member: member.clone(),
                     topic,
@@ -293,7 +304,7 @@ impl Deliveries {
             let mut others =
                 world.all().filter(|it| it != to).map(|it| &world.machines[it].spec.id);
             world.machines[*from].host.read(|host| {
-                self.process(*from).ids.contains(&post.sender)
+                post.is_owned_by(&self.process(*from).ids)
                     && (self.process(*from).has_left
                         || others.all(|id| host.acked_version(id) < Some(post.position.1)))
             })
