@@ -159,6 +159,7 @@ impl Messages {
         if step == Step::First {
             data.state.view.copies.senders.ticked = before.set_to(wall_us);
             self.adopt(data);
+            self.poster.report_lost(data);
             return self.expire(data, 0);
         }
         // A device may learn the time only after its start. Such a jump does not count as uptime.

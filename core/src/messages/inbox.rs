@@ -91,12 +91,9 @@ impl Inbox {
             (version, Envelope { stamp, content: None, stage: Stage::Running })
         });
         let (mut stamped, mut stage) = (0, Stage::Running);
-        let mut newest = None;
         for (version, envelope) in skipped.into_iter().chain(held) {
             let Envelope { stamp, content, .. } = envelope;
             (stamped, stage) = (stamped.max(version), envelope.stage);
-            newest = newest.max(Some(stamp));
-            position.is_rolled_back &= stamp != position.last;
             if !position.is_before(stamp) || stamp.generation > copy.generation {
                 continue;
             }
@@ -110,10 +107,6 @@ impl Inbox {
                 self.queues.add(&copy.id, content, judge);
             }
             position.last = stamp;
-        }
-        if let Some(newest) = newest {
-            let last = position.last;
-            position.is_rolled_back = newest < last && last.generation < copy.generation;
         }
 
         // Record what the host needs to pass these messages on, and to drop them in time.

@@ -16,9 +16,6 @@ pub(super) struct Position {
     pub(super) reported: Stamp,
     /// The host keeps this position until this uptime, even if it holds no map of the origin.
     pub(super) until_us: u64,
-    /// Whether a later generation of the sender's map ends before `last`. The sender has then
-    /// restored a snapshot, and uses some numbers again.
-    pub(super) is_rolled_back: bool,
 }
 
 impl Position {
@@ -29,10 +26,10 @@ impl Position {
 
     /// Whether messages are missing between the position and the later message `stamp`. In a new
     /// generation of the sender's map, numbers are expected from 1 in two cases: the sender runs an
-    /// earlier release (`counts_anew`), or it has restored a snapshot.
+    /// earlier release (`counts_anew`), or its number went back because it restored a snapshot.
     pub(super) fn has_gap_to(&self, stamp: Stamp, counts_anew: bool) -> bool {
-        let is_rolled_back = self.is_rolled_back || stamp.number <= self.last.number;
-        let is_anew = (counts_anew || is_rolled_back) && self.last.generation < stamp.generation;
+        let is_anew = (counts_anew || stamp.number <= self.last.number)
+            && self.last.generation < stamp.generation;
         stamp.number - 1 > if is_anew { 0 } else { self.last.number }
     }
 }

@@ -65,6 +65,7 @@ impl Poster {
         Limit::KeyBytes.check(topic_len.max(MARKER.len() as u64), 0, limits.key_bytes)?;
         Limit::ValueBytes.check(content.value.len() as u64, 0, max_len)?;
 
+        self.report_lost(data);
         let own = match data.state.copies.senders.own {
             Some(own) if self.has_messages() && self.last.generation == data.own().generation => {
                 own
@@ -192,6 +193,22 @@ impl Poster {
             let sent_ms = data.state.env.elapsed_ms.saturating_sub(age_ms);
             Some(Kept { index: key_index(key)?, bytes: value.len(), sent_ms })
         }));
+    }
+
+    /// Gives all readers a gap if the map was restored into a new generation, because the earlier
+    /// process may have sent later messages. The marker then names a message that nobody has.
+    pub(super) fn report_lost(&mut self, data: &mut Data) {
+        let generation = data.own().generation;
+        if self.posted == 0
+            && self.last.generation < generation
+            && let Some(own) = data.state.copies.senders.own
+            && data.writer().check_writable().is_ok()
+        {
+            let sent_us = own.clock.read(data.state.moment()).now_us;
+            self.last = Stamp { generation, number: self.last.number + 1, sent_us };
+            // This fails only if the map is full, or has run out of versions.
+            let _ = self.mark(data, Stage::Running);
+        }
     }
 
     /// Replaces an origin from a file after the host has changed its id. The other process, which

@@ -158,3 +158,19 @@ fn a_loss_after_a_restore_from_an_old_snapshot_is_another_gap() {
     send(world, 4);
     lives::settle(world, 0);
 }
+
+/// Only `b` hears the process that sends both messages. `c` meets its successor.
+#[test]
+fn a_reader_learns_of_a_message_that_a_restore_has_undone() {
+    for later_count in [0, 1] {
+        let world = &mut cluster(Deliveries::default(), 3, |_| ());
+        lives::replace(world, 0);
+        messages::broadcast(world, 0);
+        steps::snapshot(world, 0);
+        messages::broadcast(world, 0);
+        lives::meet(world, 0, 1);
+        lives::restore(world, 0);
+        (0..later_count).for_each(|_| messages::broadcast(world, 0));
+        lives::settle(world, 0);
+    }
+}
