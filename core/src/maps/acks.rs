@@ -1,10 +1,12 @@
 //! The version of the host's own map that each peer has acknowledged.
 
 use alloc::collections::BTreeMap;
+use core::mem;
 
 use crate::ground::env::Env;
 use crate::ground::membership::Status;
 use crate::maps::copies::Copies;
+use crate::wire::extensions::Extensions;
 use crate::wire::message::{Message, Sender};
 use crate::wire::short::ShortId;
 
@@ -18,9 +20,9 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
-    /// The version that this host had when it last found that the peer may lack a removed entry. 0
-    /// if the peer has reached that since.
-    needed: u64,
+    /// This host's version at the peer's last message. The answer has reached it only if it was
+    /// complete.
+    offered: u64,
     /// This host's uptime at the first and at the latest message from the peer's current process.
     met_us: u64,
     heard_us: u64,
@@ -60,30 +62,29 @@ impl Acks {
                 generation,
                 nonce,
                 holds: (0, 0),
-                needed: 0,
+                offered: 0,
                 met_us: copies.senders.moment(env).uptime_us,
                 heard_us: 0,
             };
         }
         known.heard_us = copies.senders.ticked.uptime_us;
+        let offered = mem::replace(&mut known.offered, issued.1);
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
         let Some(holds) = holds.filter(|_| known.generation == generation) else { return };
         // An entry that was replaced can be removed before the peer gets it. The peer then passes
-        // its version without the key. So a version counts only if the peer has had all since.
-        let is_intact = |from| env.config.state.history && copies.own().gc_version <= from;
-        let before = if known.holds.0 == issued.0 + 1 { known.holds.1 } else { 0 };
+        // its version without the key. After any compaction, a relay can remove later entries too.
+        let is_intact = env.config.state.history && copies.own().gc_version == 0;
+        let has_gossiper =
+            Extensions::call(message).is_some() || Extensions::accepts_channels(message);
         let is_complete = match message.acked {
             Some(acked) => acked.is_complete(),
-            None => holds == issued || (1..=holds.1).contains(&known.needed),
+            // A gossiper also gets parts of later states in pushes. Its answers have `acked`.
+            None if has_gossiper => holds == issued,
+            None => holds == issued || holds == (issued.0, offered),
         };
-        let counts = is_complete || is_intact(before);
-        if counts {
+        if is_complete || is_intact {
             known.holds = known.holds.max((holds.0 + 1, holds.1));
-            known.needed = 0;
-        }
-        if !is_intact(holds.1) || !counts && known.needed == 0 {
-            known.needed = issued.1;
         }
     }
 

@@ -291,3 +291,38 @@ fn a_wait_ends_although_its_value_is_rewritten_faster_than_it_travels(runs: u64)
         }
     });
 }
+
+/// Each value starts with its serial number.
+#[test]
+fn a_member_has_every_key_up_to_the_version_that_it_has_acknowledged() {
+    super::seeds(20, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let mut config = Config::default();
+        config.state.history = rng.bool();
+        // A relay without history can pass on a later version, and not tell of what it skips.
+        let count = if config.state.history { 3 } else { 2 };
+        let net = &mut super::cluster_with(seed, count, &config, |_| {});
+        net.loss = Box::new(|_, _| 0.3);
+        let mut writes = Vec::new();
+        for serial in 0..150_u64 {
+            let host = &mut net.processes[0].host;
+            let key = format!("k{}", rng.u8(..12));
+            let mut value = serial.to_be_bytes().to_vec();
+            value.resize([8, 300, 1_500][rng.usize(..3)], 0);
+            writes.push((host.set(key.as_bytes(), &value).expect("a write"), key, value));
+            if rng.u8(..10) == 0 {
+                host.compact(None).expect("a present host");
+            }
+            net.pump(0);
+            for _ in 0..[0, 0, 2, 10][rng.usize(..4)] {
+                net.run(10);
+                for at in 1..count {
+                    let acked = net.processes[0].host.acked_version(&name(at)).unwrap_or(0);
+                    for (_, key, value) in writes.iter().filter(|(version, ..)| *version <= acked) {
+                        assert!(net.processes[at].get(0, key) >= Some(value), "{at} lacks {key}");
+                    }
+                }
+            }
+        }
+    });
+}
