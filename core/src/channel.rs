@@ -164,8 +164,8 @@ impl Channel {
     }
 
     /// Appends bytes to the stream. The caller limits [`unsent_len`](Channel::unsent_len).
-    pub(crate) fn write(&mut self, bytes: &[u8]) {
-        self.sender.write(bytes);
+    pub(crate) fn write(&mut self, bytes: &[u8], now: u64) {
+        self.sender.write(bytes, now);
     }
 
     /// The number of bytes that have not been sent yet.

@@ -365,8 +365,7 @@ impl Gossiper {
     }
 
     fn on_packet(&mut self, host: &mut Host, packet: Packet<'_>, path: Path, len: usize) {
-        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
-        let around = &mut Surroundings { host, members, stage: readiness.stage(), now: *now };
+        let (catch_up, outlet, around) = &mut self.channels(host);
         let result = catch_up.receive(around, outlet, packet, path);
         self.calls.on_packet(len, self.now);
         match result {
@@ -376,9 +375,9 @@ impl Gossiper {
             Ok(Some(Outcome::Confirmed(confirmation))) => {
                 self.confirmations.add(host, confirmation)
             }
-            Ok(Some(Outcome::Undecoded { peer, .. })) => {
+            Ok(Some(Outcome::Undecoded { peer, .. } | Outcome::Paused { peer })) => {
                 if let Some(callee) = self.members.callee(peer) {
-                    self.waiting.add(callee, 0);
+                    self.waiting.add(callee, 0, None);
                 }
             }
             Ok(Some(Outcome::Unproven) | None) => {}
@@ -396,6 +395,10 @@ impl Gossiper {
             Some(call) => self.on_answer(host, call, message.sender.short),
             None => self.replier().on_request(host, message, is_loading, &mut terms),
         }
+        if arrival.has_proven_source() {
+            // A short answer would leave no room for a reply, such as an objection to its value.
+            terms.budget = terms.full_budget;
+        }
         terms.stage = self.readiness.stage();
         terms.accepts_channels = stays(host);
         let (mut answer, _) = steps::take(host, &mut self.members, message, &terms, self.now);
@@ -404,6 +407,10 @@ impl Gossiper {
         }
         self.follow_peer(host, arrival, &answer);
         let mut goal = self.follow_request_to_confirm(host, arrival, &answer);
+        if goal.is_some() && !arrival.has_proven_source() {
+            // The few bytes that this source may get must open the channel, which replaces the Ack.
+            answer.message = None;
+        }
         let reply_len = self.replier().reply(host, arrival, &mut answer, &terms);
         if !host.has_stopped && arrival.needs_channel(&answer, self.readiness.stage()) {
             goal.get_or_insert(Goal::Pull);
@@ -416,6 +423,18 @@ impl Gossiper {
         } else if arrival.has_more(&answer, self.readiness.is_loading(self.now)) {
             self.pull_again(arrival, reply_len > 0);
         }
+    }
+
+    fn channels<'a>(
+        &'a mut self,
+        host: &'a mut Host,
+    ) -> (&'a mut CatchUp, &'a mut Outlet, Surroundings<'a>) {
+        // A host that is still loading would have to compare its whole state for each new pull.
+        let has_waiting_news =
+            self.is_ready() && self.waiting.news_age_ms(self.now) > self.pace.interval_ms;
+        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
+        let stage = readiness.stage();
+        (catch_up, outlet, Surroundings { host, members, stage, has_waiting_news, now: *now })
     }
 
     fn replier(&mut self) -> Replier<'_> {
@@ -524,7 +543,8 @@ impl Gossiper {
     fn pull_again(&mut self, arrival: &Arrival<'_>, has_replied: bool) {
         match pulls::repeat(arrival, &self.members, &self.pace) {
             Repeat::Pull(callee) => {
-                self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget));
+                let news_at = arrival.tells_of_news().then_some(self.now);
+                self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget), news_at);
             }
             Repeat::InPlaceOfReply(callee, purpose) if !has_replied => self.call(callee, purpose),
             Repeat::InPlaceOfReply(..) => {}
@@ -565,8 +585,7 @@ impl Gossiper {
         self.update_readiness(host, is_round_due);
         self.push(&mut host.data);
         self.send_calls(host);
-        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
-        let around = &mut Surroundings { host, members, stage: readiness.stage(), now: *now };
+        let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
         self.due = self.next_due(host);
     }

@@ -9,6 +9,7 @@ mod readiness;
 mod search;
 mod strangers;
 mod traffic;
+mod transfers;
 mod waiting;
 mod warnings;
 mod world;

@@ -90,7 +90,8 @@ impl Sender {
         self.rate_gap_us(self.segment_bytes) / 1000
     }
 
-    pub(super) fn write(&mut self, bytes: &[u8]) {
+    pub(super) fn write(&mut self, bytes: &[u8], now: u64) {
+        self.restart_pacing(now);
         self.unsent.extend(bytes);
     }
 
@@ -103,9 +104,7 @@ impl Sender {
         if ack.serial >= self.next_serial {
             return false;
         }
-        if self.data_due().is_none_or(|due| due > now) {
-            self.restart_pacing(now);
-        }
+        self.restart_pacing(now);
         let before = self.under_way.len() as u64;
         for (_, segment) in self.under_way.iter().filter(|(number, _)| ack.covers(**number)) {
             // An earlier transmission has arrived after all, so wait longer for the next one.
@@ -148,9 +147,6 @@ impl Sender {
 
     /// Returns a lost segment, or else a new one. It must be [due](Sender::data_due).
     pub(super) fn next_data(&mut self, now: u64) -> Option<Data<'_>> {
-        if self.under_way.is_empty() {
-            self.restart_pacing(now);
-        }
         let (number, bytes) = match self.first_loss() {
             Some((number, lost_at)) if lost_at <= now => {
                 self.window.on_lost();
@@ -196,7 +192,9 @@ impl Sender {
 
     /// A caller that is late may catch up, but a wait for the peer or for bytes allows no burst.
     fn restart_pacing(&mut self, now: u64) {
-        self.paced_until_us = self.paced_until_us.max(1000 * now);
+        if self.data_due().is_none_or(|due| due > now) {
+            self.paced_until_us = self.paced_until_us.max(1000 * now);
+        }
     }
 
     fn has_new_segment(&self) -> bool {

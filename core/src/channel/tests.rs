@@ -110,7 +110,7 @@ impl Pair {
     fn carry(&mut self, from: usize, len: usize) {
         let mut bytes = vec![0; len];
         self.rng.fill(&mut bytes);
-        self.ends[from].write(&bytes);
+        self.ends[from].write(&bytes, self.now);
         while self.received[1 - from].len() < len {
             self.step();
         }
@@ -188,7 +188,7 @@ fn an_end_sends_little_until_its_peer_has_shown_that_it_receives() {
     let mut opener = Channel::open(1, LISTENER, 2_000, 100, SETTINGS, 0);
     let mut acceptor = Channel::accept(2, opener.own, SETTINGS, 0);
     for (end, max_len) in [(&mut opener, 100), (&mut acceptor, 30)] {
-        end.write(&[7; 10_000]);
+        end.write(&[7; 10_000], 0);
         let mut len = 0;
         for now in 0..SETTINGS.timeout_ms {
             len += end.next_signal(now).map_or(0, |packet| packet.len());

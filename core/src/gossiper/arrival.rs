@@ -1,6 +1,6 @@
 //! A datagram with a message, and what it shows about the state of its sender.
 
-use crate::gossiper::calls::Call;
+use crate::gossiper::calls::{Call, Purpose};
 use crate::gossiper::catch_up::{Answerer, Path};
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
@@ -26,13 +26,26 @@ impl Arrival<'_> {
         trip_ms * budget.max(self.len) as u64 / self.len as u64
     }
 
+    /// Whether the message answers a call to its source. Any other source can be forged.
+    pub(super) fn has_proven_source(&self) -> bool {
+        self.call.as_ref().is_some_and(|call| call.callee.address == self.source)
+    }
+
+    /// Whether the rest of a message is probably new. That of a regular round is often just what
+    /// a running pull is bringing.
+    pub(super) fn tells_of_news(&self) -> bool {
+        self.is_push() || self.call.as_ref().is_some_and(|call| call.purpose == Purpose::Pull)
+    }
+
+    fn is_push(&self) -> bool {
+        self.message.kind == Kind::Ack && self.message.heard.is_none()
+    }
+
     /// Whether the sender has more updates. A host that `is_loading` assumes so after any news.
     pub(super) fn has_more(&self, answer: &Answer, is_loading: bool) -> bool {
-        let message = &self.message;
-        let is_push = message.kind == Kind::Ack && message.heard.is_none();
         answer.again
             || is_loading && answer.cx.is_news
-            || is_push && (message.more.is_some() || answer.cx.has_skipped)
+            || self.is_push() && (self.message.more.is_some() || answer.cx.has_skipped)
     }
 
     /// Whether the answer to a call has left something, and its sender accepts channels. This host
@@ -54,8 +67,7 @@ impl Arrival<'_> {
     pub(super) fn answerer(&self, answer: &Answer, reply_len: usize) -> Option<Answerer<'_>> {
         let callee = &self.call.as_ref()?.callee;
         let mut credit = usize::MAX;
-        // Only the called address has shown that it receives. Any other source can be forged.
-        if callee.address != self.source {
+        if !self.has_proven_source() {
             credit = (MAX_AMPLIFICATION * self.len).saturating_sub(reply_len);
         }
         Some(Answerer {

@@ -103,7 +103,7 @@ impl CatchUp {
         true
     }
 
-    /// Handles a packet that has come by `path`. Returns the outcome of a transfer that it ends.
+    /// Handles a packet that has come by `path`. Returns the outcome to which it leads.
     pub(super) fn receive(
         &mut self,
         around: &mut Surroundings<'_>,
@@ -132,15 +132,17 @@ impl CatchUp {
         if matches!(transfer.goal(), Some(Goal::Pull)) && transfer.has_refused() {
             self.rests_until = around.now + self.pace.timeout_ms;
         }
+        // The host that has opened a channel also ends it.
+        let is_over = result.is_err() || transfer.goal().is_some() && matches!(result, Ok(Some(_)));
         match result {
             Ok(Some(Outcome::Undecoded { cells, .. })) => self.cells = self.cells.max(2 * cells),
-            Ok(Some(Outcome::CaughtUp { updates, .. })) => {
+            Ok(Some(Outcome::CaughtUp { updates, .. })) if is_over => {
                 let needed = (CELLS_PER_UPDATE * updates).min(2 * self.cells);
                 self.cells = needed.max(self.cells - self.cells / 8).clamp(MIN_CELLS, MAX_CELLS);
             }
             _ => {}
         }
-        if !matches!(result, Ok(None)) {
+        if is_over {
             self.connections[at].close(around.host, outlet);
         } else if let Some(replaced) = self.pull_replaced_by(at) {
             self.connections[replaced].close(around.host, outlet);

@@ -74,17 +74,25 @@ struct Source {
     callee: Callee,
     /// The round trip by which its pull will be admitted.
     trip_ms: u64,
+    /// The time at which it has first told of news.
+    news_at: Option<u64>,
 }
 
 impl Waiting {
     /// The round trip to `callee` counts as at least `min_trip_ms`.
-    pub(super) fn add(&mut self, callee: Callee, min_trip_ms: u64) {
-        self.0.retain(|it| it.callee.address != callee.address);
+    pub(super) fn add(&mut self, callee: Callee, min_trip_ms: u64, news_at: Option<u64>) {
+        let earlier = self.0.extract_if(.., |it| it.callee.address == callee.address).next();
+        let news_at = earlier.and_then(|it| it.news_at).or(news_at);
         if self.0.len() == MAX_PULLS {
             self.0.remove(0);
         }
         let trip_ms = callee.trip_ms.max(min_trip_ms);
-        self.0.push(Source { callee, trip_ms });
+        self.0.push(Source { callee, trip_ms, news_at });
+    }
+
+    /// How long the oldest news has waited for a pull.
+    pub(super) fn news_age_ms(&self, now: u64) -> u64 {
+        self.0.iter().filter_map(|it| it.news_at).min().map_or(0, |at| now - at)
     }
 
     /// Takes the first peer from which a pull may start.

@@ -59,6 +59,8 @@ impl Readiness {
 
     /// Records that a round has brought all that a peer had. The peer was at `stage` then.
     pub(super) fn on_complete_round(&mut self, stage: Stage, now: u64) {
+        // A long transfer can outlast the last message of its peer in a datagram.
+        self.on_peer(stage, now);
         if self.is_source(stage, now) {
             self.left = 0;
         }

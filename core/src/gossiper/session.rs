@@ -20,6 +20,10 @@ use crate::wire::sketch::MAX_CELLS;
 /// ones grow. A link that is slow and breaks often then still makes progress.
 pub(super) const FIRST_MESSAGE_BYTES: usize = 16 << 10;
 
+/// Beyond twice that size, an answer has only what the channel carries in this time. A pull can
+/// give way to news only between two answers, and does so only after this time.
+pub(super) const MESSAGE_MS: u64 = 3_000;
+
 /// An answer can be this many times as long as its request, so it has room for any want or sketch.
 const ANSWER_FACTOR: usize = 5;
 
@@ -31,6 +35,8 @@ pub(super) struct Surroundings<'a> {
     pub(super) host: &'a mut Host,
     pub(super) members: &'a mut Members,
     pub(super) stage: Stage,
+    /// Whether a peer has told of new updates, which have waited long for a pull.
+    pub(super) has_waiting_news: bool,
     pub(super) now: u64,
 }
 
@@ -44,6 +50,8 @@ pub(super) struct Peer {
     pub(super) stage: Stage,
     /// Whether it has opened the channel only to receive.
     pub(super) is_pulling: bool,
+    /// Whether it has opened the channel only to hand over its state, because it is going.
+    pub(super) only_sends: bool,
     /// Whether it stays in the cluster, by its last message.
     pub(super) stays: bool,
 }
@@ -65,6 +73,8 @@ pub(super) struct Session {
     has_refused: bool,
     /// Whether the peer itself may have written a refused update.
     has_refused_peer: bool,
+    /// Whether the peer's last message has brought a part of a large value.
+    is_in_large_value: bool,
     sent_bytes: usize,
     undecoded_cells: Option<usize>,
 }
@@ -85,12 +95,19 @@ impl Session {
         self.undecoded_cells
     }
 
+    /// Whether a message has ended within a large value since the last call.
+    pub(super) const fn take_break(&mut self) -> bool {
+        mem::replace(&mut self.is_in_large_value, false)
+    }
+
     pub(super) fn take_round(&mut self) -> Round {
         mem::take(&mut self.round)
     }
 
     pub(super) fn syn(&self, around: &mut Surroundings<'_>, stream: StreamTerms) -> Vec<u8> {
-        let terms = self.terms(around, stream);
+        let mut terms = self.terms(around, stream);
+        // Only the peer's updates can show that it holds a value whose delete is forgotten here.
+        terms.accepts_channels |= around.host.view().shared.ledger().forgotten > 0;
         around.host.build_syn(&terms)
     }
 
@@ -99,25 +116,30 @@ impl Session {
         around: &mut Surroundings<'_>,
         bytes: &[u8],
         stream: StreamTerms,
+        age_ms: u64,
     ) -> Result<Answer, Error> {
         let mut terms = self.terms(around, stream);
         let plain = terms.unpack(bytes)?;
         let mut message = terms.decode(&plain)?;
-        let room = FIRST_MESSAGE_BYTES.max(2 * self.sent_bytes).max(ANSWER_FACTOR * plain.len());
+        let room = self.message_bytes(age_ms).max(ANSWER_FACTOR * plain.len());
         terms.budget = terms.budget.min(room);
         steps::spare_closed_host(around.host, &mut message);
-        let (mut answer, has_refused) =
-            steps::take(around.host, around.members, &message, &terms, around.now);
-
         let peer = self.peer.get_or_insert_with(|| Peer {
             short: message.sender.short,
             id: message.sender.id.into(),
             generation: message.sender.generation,
             stage: Extensions::stage(&message),
             is_pulling: message.pull,
+            only_sends: message.kind == Kind::Syn
+                && !message.pull
+                && !Extensions::accepts_channels(&message),
             stays: false,
         });
         peer.stays = Extensions::accepts_channels(&message);
+        terms.stream.is_pull |= peer.only_sends;
+        let (mut answer, has_refused) =
+            steps::take(around.host, around.members, &message, &terms, around.now);
+
         self.has_refused |= has_refused;
         self.has_refused_peer |= has_refused && answer.cx.has_skipped_peer;
         self.sent_bytes += answer.message.as_ref().map_or(0, Vec::len);
@@ -125,6 +147,7 @@ impl Session {
         // have been faster with that fragment.
         let has_fragment = message.updates().any(|updates| updates.fragment.is_some());
         self.round.has_missed |= answer.cx.has_skipped || has_fragment && !answer.cx.is_news;
+        self.is_in_large_value = has_fragment && answer.cx.is_news;
         self.round.updates += message.updates().count();
         if message.kind == Kind::SynAck
             && answer.cx.is_partial
@@ -139,6 +162,14 @@ impl Session {
             self.round.lacks.has_peer_skipped |= answer.has_peer_skipped;
         }
         Ok(answer)
+    }
+
+    /// The size of the next answer, on a channel of this age.
+    fn message_bytes(&self, age_ms: u64) -> usize {
+        let timely = self.sent_bytes as u64 * MESSAGE_MS / age_ms.max(1);
+        let max = timely.max(2 * FIRST_MESSAGE_BYTES as u64);
+        let doubled = 2 * self.sent_bytes as u64;
+        FIRST_MESSAGE_BYTES.max(doubled.min(max) as usize)
     }
 
     fn terms(&self, around: &Surroundings<'_>, stream: StreamTerms) -> Terms {

@@ -10,7 +10,7 @@ use core::convert::Infallible;
 use crate::channel::Channel;
 use crate::error::Error;
 use crate::gossiper::confirmation::{Claim, Confirmation};
-use crate::gossiper::session::{Round, Session, Surroundings};
+use crate::gossiper::session::{MESSAGE_MS, Round, Session, Surroundings};
 use crate::host::Host;
 use crate::round::lack::{Lacks, is_own};
 use crate::stream::{Exchange, Mode, Rounds, Stream};
@@ -27,7 +27,7 @@ pub(super) enum Goal {
     Confirm(Claim),
 }
 
-/// How a transfer has ended at the host that has opened it.
+/// What a transfer has shown. At the host that has opened it, this is its end.
 pub(super) enum Outcome {
     /// With so many `updates`, the host has got all that the peer had at this `stage`.
     CaughtUp {
@@ -38,6 +38,10 @@ pub(super) enum Outcome {
     Undecoded {
         peer: ShortId,
         cells: usize,
+    },
+    /// A pull has given way to news, in the middle of a large value. The host keeps its fragments.
+    Paused {
+        peer: ShortId,
     },
     Confirmed(Confirmation),
     Unproven,
@@ -105,7 +109,7 @@ impl Transfer {
         self.session.has_refused()
     }
 
-    /// Handles a packet of the channel. Returns the outcome if the transfer is over.
+    /// Handles a packet of the channel. Returns an outcome if it has led to one.
     pub(super) fn receive(
         &mut self,
         around: &mut Surroundings<'_>,
@@ -114,7 +118,8 @@ impl Transfer {
     ) -> Result<Option<Outcome>, Error> {
         let bytes = channel.receive(packet, around.now);
         let rounds = self.rounds();
-        let respond = |message: &[u8], terms| self.session.respond(around, message, terms);
+        let age_ms = around.now - channel.started_at();
+        let respond = |message: &[u8], terms| self.session.respond(around, message, terms, age_ms);
         match &mut self.end {
             End::Initiator { stream, .. } => stream.receive_with(&bytes, respond)?,
             End::Responder(exchange) => exchange.receive_with(&bytes, respond)?,
@@ -122,7 +127,14 @@ impl Transfer {
         if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
             return Ok(Some(Outcome::Undecoded { peer, cells }));
         }
+        let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
         if self.rounds() == rounds {
+            if may_pause
+                && around.has_waiting_news
+                && let End::Initiator { goal: Goal::Pull, peer, .. } = self.end
+            {
+                return Ok(Some(Outcome::Paused { peer }));
+            }
             return Ok(None);
         }
         let round = self.session.take_round();
@@ -142,7 +154,7 @@ impl Transfer {
             }
             End::Responder(exchange) => exchange.transmit(usize::MAX),
         };
-        channel.write(&bytes);
+        channel.write(&bytes, around.now);
     }
 
     const fn rounds(&self) -> u64 {
@@ -154,17 +166,18 @@ impl Transfer {
 
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
     fn judge(&mut self, host: &Host, round: Round) -> Option<Outcome> {
-        let End::Initiator { stream, goal, offered, .. } = &mut self.end else { return None };
         let peer = self.session.peer()?;
+        let caught_up = Outcome::CaughtUp { stage: peer.stage, updates: round.updates };
+        let End::Initiator { stream, goal, offered, .. } = &mut self.end else {
+            // A peer that asks for a confirmation has offered all that it had.
+            return (!peer.is_pulling && !round.has_missed).then_some(caught_up);
+        };
         let claim = match *goal {
-            _ if !peer.stays => return Some(Outcome::Unproven),
             Goal::Pull if round.has_missed => return Some(Outcome::Unproven),
-            Goal::Pull => {
-                return Some(Outcome::CaughtUp { stage: peer.stage, updates: round.updates });
-            }
+            Goal::Pull => return Some(caught_up),
             Goal::Confirm(claim) => claim,
         };
-        if !host.is_accepted_in(claim.generation) {
+        if !peer.stays || !host.is_accepted_in(claim.generation) {
             return Some(Outcome::Unproven);
         }
         let proof = match offered.take() {
@@ -205,6 +218,10 @@ impl Proof {
         mut offered: Lacks,
         next: &Lacks,
     ) -> Proof {
+        if next.has_dead_value() {
+            // No message of this round may be left to carry the objection.
+            return Proof::Nothing;
+        }
         let view = host.view();
         let acked = host.acked_version(peer).unwrap_or(0);
         if acked >= claim.version {

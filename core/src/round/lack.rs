@@ -100,6 +100,11 @@ impl Lacks {
             && !refused.iter().any(|short| is_own(view, *short))
     }
 
+    /// Whether the peer has sent a value whose delete is forgotten.
+    pub(crate) fn has_dead_value(&self) -> bool {
+        self.listed.iter().any(|lack| lack.is_shared && lack.from == lack.to)
+    }
+
     pub(crate) fn remove_own_map(&mut self, view: &View) {
         self.listed.retain(|lack| lack.is_shared || lack.subject.0 != view.own_short());
     }

@@ -25,6 +25,8 @@ pub(crate) struct Policy {
     pub(crate) limits_amplification: bool,
     /// The transport seals its packets, so the messages in them are not sealed again.
     pub(crate) seals_packets: bool,
+    /// The first answer on a stream has the updates that need fragments last.
+    pub(crate) defers_large: bool,
 }
 
 impl Policy {
@@ -39,6 +41,7 @@ impl Policy {
         controls_flow: true,
         limits_amplification: true,
         seals_packets: false,
+        defers_large: false,
     };
 
     pub(super) const STREAM: Policy = Policy {
@@ -52,9 +55,15 @@ impl Policy {
         controls_flow: false,
         limits_amplification: false,
         seals_packets: false,
+        defers_large: false,
     };
 
     /// A stream on a gossiper's channel. Its messages can be smaller than a value.
-    pub(super) const CHANNEL: Policy =
-        Policy { allows_scope: false, pins: true, seals_packets: true, ..Policy::STREAM };
+    pub(super) const CHANNEL: Policy = Policy {
+        allows_scope: false,
+        pins: true,
+        seals_packets: true,
+        defers_large: true,
+        ..Policy::STREAM
+    };
 }

@@ -43,6 +43,11 @@ impl Progress {
         Progress { asked, digest_len, ..before.unwrap_or(Progress { in_sync, ..Self::default() }) }
     }
 
+    /// Whether the peer has not asked for a rest yet.
+    pub(crate) const fn is_first(self) -> bool {
+        self.asked == 0
+    }
+
     /// Returns the progress after a message that became full at the participant `truncated`.
     pub(crate) const fn truncated_at(self, truncated: Option<ShortId>) -> Self {
         Progress { truncated, ..self }

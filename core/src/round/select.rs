@@ -51,6 +51,8 @@ pub(crate) struct Order {
     /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
     /// all participants with more missing updates. If not, the maps go first.
     pub(crate) shared_first: bool,
+    /// On a stream, whether the updates that need fragments go after all others.
+    pub(crate) large_last: bool,
     /// In a [sweep](super::sweep) over all ids, shared keys go in short id order from this id on.
     pub(crate) start: Option<ShortId>,
 }
@@ -198,6 +200,9 @@ fn stream(
             Ordering::Depth => missing.updates.max_remaining(),
         })
     });
+    if order.large_last {
+        sorted.sort_by_key(|missing| missing.next_len() > free.bytes);
+    }
     let omitted = match order.ordering {
         Ordering::Depth => in_sequence(out, sorted.into_iter(), free),
         Ordering::Breadth => side_by_side(out, &sorted, even_share(missing, free), free),

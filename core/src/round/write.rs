@@ -86,12 +86,15 @@ pub(super) fn write(
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();
-    let bytes =
-        (space - description.len()).min(delta_limit(&missing, terms.stream.perishable_bytes));
+    // An objection that does not fit is dropped, so the updates must leave room for it.
+    let free = space - description.len();
+    let free = free - extensions.wanted_len().min(free / 2);
+    let bytes = free.min(delta_limit(&missing, terms.stream.perishable_bytes));
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.env.config.ordering,
         shared_first,
+        large_last: terms.policy.defers_large && progress.is_some_and(Progress::is_first),
         start: extensions.swept.map(|it| it.first),
     };
     let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);

@@ -1,0 +1,169 @@
+//! A long transfer holds up nothing else, and no kind of program holds up a transfer.
+
+use plasmid_core::{Config, MessageKind, Status};
+use plasmid_tests::datagrams::{Member, Network, Process, name, options};
+
+use super::{Cluster, cluster, cluster_with, has_shared, join, seeds, share};
+
+/// Adds a member whose link carries 20 kB/s, and waits until it is ready.
+fn join_slowly(net: &mut Cluster) {
+    let at = net.processes.len();
+    let link = net.link(at);
+    link.upload = Some(20_000);
+    link.download = Some(20_000);
+    link.queue_ms = Some(1_000);
+    join(net, |_| {});
+    net.run(10_000);
+}
+
+fn leave(net: &mut Cluster, at: usize) {
+    net.processes[at].host.leave().expect("a present host");
+    net.pump(at);
+}
+
+/// Loses the leaver's push, after which its peer would fetch the rest by itself.
+fn leave_unheard(net: &mut Cluster, at: usize) {
+    net.loss = Box::new(|_, _| 1.0);
+    leave(net, at);
+    net.loss = Box::new(|_, _| 0.0);
+}
+
+/// Runs until all members that leave may stop.
+fn await_leavers(net: &mut Cluster, max_ms: u64) -> Option<u64> {
+    net.until(max_ms, |Member { host, gossiper, .. }| {
+        let stays = host.participant(host.id()).is_some_and(|it| it.status() == Status::Present);
+        stays || gossiper.as_ref().is_some_and(|it| it.has_left(host))
+    })
+}
+
+#[test]
+fn messages_that_fit_into_no_push_pass_a_large_value() {
+    seeds(6, |seed| {
+        let servers = [1, 3][seed as usize % 2];
+        let net = &mut cluster(seed, servers);
+        join_slowly(net);
+        let reader = net.processes[servers].host.subscribe(b"");
+        share(net, 0, "large", &vec![7; 800_000]);
+        net.run(seed % 3 * 10_000 + 1_000);
+        for _ in 0..10 {
+            net.processes[0].host.broadcast(b"", &[7; 1_500]).expect("a message");
+            net.pump(0);
+            net.run(1_000);
+        }
+        net.run(8_000);
+        let messages = net.processes[servers].host.take_messages(reader, 100);
+        assert_eq!(Vec::from_iter(messages.iter().map(|it| it.kind())), [MessageKind::Message; 10]);
+        net.until(60_000, has_shared("large")).expect("the value");
+    });
+}
+
+#[test]
+fn a_leaver_need_not_fetch_what_it_lacks() {
+    seeds(4, |seed| {
+        let net = &mut cluster(seed, 1);
+        join_slowly(net);
+        share(net, 0, "large", &vec![7; 800_000]);
+        net.run(3_000);
+        share(net, 1, "last", &[7; 5_000]);
+        leave(net, 1);
+        await_leavers(net, 8_000).expect("a confirmation");
+        assert!(has_shared("last")(&net.processes[0]));
+    });
+}
+
+/// With many keys, the two differ in too much for a round in datagrams to find the value.
+#[test]
+fn a_leaver_still_hands_over_a_delete_that_it_has_forgotten() {
+    seeds(4, |seed| {
+        let net =
+            &mut cluster_with(seed, 2, &Config { remembered: 4, ..Config::default() }, |_| {});
+        share(net, 0, "flag", b"on");
+        net.run(2_000);
+        let host = &mut net.processes[1].host;
+        host.delete_shared(b"flag").expect("a delete");
+        for key in (0..[10, 3_000][seed as usize % 2]).map(name) {
+            host.set_shared(&key, b"", None).expect("a write");
+        }
+        for key in (0..10).map(name) {
+            host.delete_shared(&key).expect("a delete");
+        }
+        leave_unheard(net, 1);
+        await_leavers(net, 8_000).expect("a confirmation");
+        assert!(!has_shared("flag")(&net.processes[0]));
+    });
+}
+
+#[test]
+fn successors_become_ready_by_what_leavers_hand_over() {
+    seeds(6, |seed| {
+        let net = &mut cluster(seed, 3);
+        net.delay_ms = (50, 50);
+        (0..1_000).for_each(|key| share(net, 0, &format!("k{key}"), &[7; 500]));
+        net.run(20_000);
+        (0..3).for_each(|_| join(net, |it| it.seeds = Vec::from_iter((0..3).map(name))));
+        net.run(400 + seed % 3 * 300);
+        (0..3).for_each(|at| leave(net, at));
+        await_leavers(net, 60_000).expect("confirmations");
+        (0..3).for_each(|at| net.stop(at));
+        net.until(20_000, Member::is_ready).expect("readiness");
+        assert!((0..1_000).all(|key| has_shared(&format!("k{key}"))(&net.processes[3])));
+    });
+}
+
+/// The members publish other names than the sources of their datagrams.
+#[test]
+fn a_channel_opens_although_its_address_may_get_only_few_bytes() {
+    let config = Config { pad_datagrams: false, ..Config::default() };
+    let net = &mut cluster_with(1, 2, &config, |it| it.address[0] = b'x');
+    net.processes[1].host.set_shared(b"large", &vec![7; 500_000], None).expect("a write");
+    leave_unheard(net, 1);
+    await_leavers(net, 1_000).expect("a confirmation");
+}
+
+const FRAME_MS: u64 = 100;
+
+/// A program that serves its gossiper once in each frame.
+struct Game {
+    member: Member,
+    inbox: Vec<(usize, Vec<u8>)>,
+    next_frame_ms: u64,
+    now_ms: u64,
+}
+
+impl Process for Game {
+    fn receive(&mut self, datagram: &[u8], from: usize, _: u64) {
+        self.inbox.push((from, datagram.into()));
+    }
+
+    fn transmit(&mut self, now_ms: u64) -> Vec<(usize, Vec<u8>)> {
+        self.now_ms = now_ms;
+        if now_ms < self.next_frame_ms {
+            return Vec::new();
+        }
+        self.next_frame_ms = now_ms + FRAME_MS;
+        for (from, datagram) in self.inbox.drain(..) {
+            self.member.receive(&datagram, from, now_ms);
+        }
+        self.member.transmit(now_ms)
+    }
+
+    fn timeout_ms(&self) -> u64 {
+        self.next_frame_ms - self.now_ms
+    }
+}
+
+#[test]
+fn a_program_that_ignores_the_timeout_still_gets_a_fast_channel() {
+    for offset_ms in [0, 5, 50] {
+        let net = &mut Network::new(1);
+        for at in 0..2 {
+            let member = Member::new(at, net.now_ms, Config::default(), options(at));
+            net.add(Game { member, inbox: Vec::new(), next_frame_ms: 0, now_ms: 0 });
+            net.run(offset_ms);
+        }
+        net.run(5_000);
+        net.processes[0].member.host.set(b"large", &vec![7; 500_000]).expect("a write");
+        let ms = net.until(60_000, |it| it.member.get(0, "large").is_some());
+        assert!(ms.is_some_and(|ms| ms <= 4_000), "{ms:?} ms");
+    }
+}
