@@ -57,6 +57,6 @@ pub use saving::{
 };
 pub use shared_keys::{
     Merge, SharedPosition, adopt_shared, all_shared, all_shared_len, has_shared_write,
-    last_shared_write, salvage_shared, shared_since,
+    last_shared_write, last_total_write, salvage_shared, shared_since,
 };
 pub use snapshot::{is_snapshot, restore_any_cluster, snapshot};

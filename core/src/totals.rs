@@ -50,7 +50,7 @@ use crate::totals::text::SUFFIX_LEN;
 use crate::totals::total::{Sum, Total};
 use crate::visitors;
 use crate::wire::bounds::MAX_VERSION;
-use crate::wire::short::keyed_hash;
+use crate::wire::short::{ShortId, keyed_hash};
 
 /// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
 /// existing totals and other keys still have room at that limit.
@@ -91,6 +91,8 @@ pub(crate) struct Totals {
     /// A random number that the successive processes of a state file share, as long as each finds
     /// the file as the last one has left it. A copy or a restored backup gets another number.
     pub(crate) lineage: Option<u64>,
+    /// The key and the version of the pack that holds this process's last add or clear.
+    pub(crate) last_write: Option<(ShortId, u64)>,
     pace: Pace,
     old_keys: legacy::OwnKeys,
     /// Counts the program's sets and deletes that were ignored, because their key holds a pack.
@@ -317,6 +319,7 @@ impl Totals {
         let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(|it| it.id);
         let name = Name { whole: &whole, prefix_len: prefix.len() };
         self.store.put(data, self.pack_slot(data), (name, Fact::Share(share)), replaces)?;
+        self.last_write = data.state.shared_map.writes.last();
         Ok(value)
     }
 
@@ -379,6 +382,7 @@ impl Totals {
             }
             result => result,
         }?;
+        self.last_write = data.state.shared_map.writes.last();
         old.sort();
         self.old_keys.write(data, old);
         Ok(())

@@ -40,6 +40,12 @@ pub const fn last_shared_write(host: &Host) -> Option<(ShortId, u64)> {
     host.data.state.shared_map.writes.last()
 }
 
+/// Like [`last_shared_write`], for the last add or clear of a total. Any host may overwrite other
+/// keys, so a later write of those tells nothing about the writes of this process.
+pub const fn last_total_write(host: &Host) -> Option<(ShortId, u64)> {
+    host.totals.last_write
+}
+
 /// Whether the host has a write that [`last_shared_write`] has named, or a later one of its key.
 pub fn has_shared_write(host: &Host, (key, version): (ShortId, u64)) -> bool {
     host.view().shared.get(key).is_some_and(|held| held.version >= version)

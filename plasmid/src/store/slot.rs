@@ -49,8 +49,9 @@ const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 /// A note has six numbers. Earlier releases leave a lock file of any other length alone.
 pub(super) const NOTE_LEN: usize = 48;
 
-/// Names the last write of a process. A data directory stores the short id of a shared key, its
-/// version and 0. A state file stores two offsets, and the checksums of the bytes there.
+/// Names the last write of a process. A data directory stores the short id of the shared key with
+/// its last add or clear, its version and 0. A state file stores two offsets, and the checksums of
+/// the bytes there.
 pub(super) type LastWrite = [u64; 3];
 
 #[derive(Clone, Copy, Debug)]

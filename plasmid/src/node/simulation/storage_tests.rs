@@ -321,3 +321,26 @@ fn after_a_failed_save_writes_leave_the_disk_to_the_timer() {
         assert_eq!(next.found()["a"], 3_000);
     }
 }
+
+#[test]
+fn a_later_write_of_a_sibling_does_not_stand_for_the_adds_of_a_slot() {
+    let disk = FakeDisk::default();
+    let start = |n| Worker::start(disk.spawn(), Storage::Directory, n).expect("a start");
+    let add = |worker: &Worker, name: &str| {
+        worker.host.totals("hits/").add(name, 1, DAY).expect("room");
+        worker.slot_of(name).expect("a share")
+    };
+    let owner = start(1);
+    let keys = files_with(&disk, ".keys");
+    let sibling = start(2);
+    add(&owner, "alone.");
+    owner.sync().expect("a working disk");
+    let slot = add(&owner, "early.");
+    owner.host.shared().set("flag", "owner").expect("room");
+    sibling.host.shared().set("flag", "sibling").expect("room");
+    owner.disk.kill();
+    disk.remove(&keys[0].path).expect("a working disk");
+    let next = start(3);
+    let has = next.found().contains_key("early.");
+    assert!(has || add(&next, "next.") != slot, "the slot lacks an add");
+}

@@ -35,7 +35,7 @@ pub(super) struct OwnFile {
     path: PathBuf,
     /// The file has all changes up to here. `None` if it takes no more, and must be replaced.
     position: Option<SharedPosition>,
-    /// The last write of this process among those changes.
+    /// The last add or clear of this process among those changes.
     last_write: Option<(ShortId, u64)>,
     space: Space,
     is_synced: bool,
@@ -108,7 +108,7 @@ impl OwnFile {
         let Some(mut position) = self.position else { return Ok(false) };
         let mut last_write = None;
         let (records, keys) = host.write(|host| {
-            last_write = persist::last_shared_write(host);
+            last_write = persist::last_total_write(host);
             (persist::shared_since(host, &mut position), persist::all_shared_len(host.view()))
         })?;
         let Some(records) = records else { return Ok(false) };
