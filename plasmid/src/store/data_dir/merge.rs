@@ -211,6 +211,10 @@ impl Other {
         new_owner: u32,
         take_name: impl Fn(&Path) -> bool,
     ) -> io::Result<Option<String>> {
+        // Another file can have taken the name since the claim.
+        if !self.file.is_at(fs, &self.path) {
+            return Ok(None);
+        }
         // Only root and its owner can read the new file.
         if ![0, new_owner].contains(&self.file.stat()?.owner) {
             return Err(io::Error::other("it belongs to a user who cannot read the newer files"));
