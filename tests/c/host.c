@@ -132,8 +132,9 @@ static void every_host_gets_a_new_seed(void) {
   exchange(b, crowd);
   CHECK(version_of(a, "p79") == 1 && version_of(b, "p79") == 1);
 
+  // Only one Syn in 67 has a random digest, and two of those are equal in 1 of 81 cases.
   int differ = 0;
-  for (int attempt = 0; attempt < 8; attempt++) {
+  for (int attempt = 0; attempt < 400; attempt++) {
     char other[PLASMID_MIN_BUDGET];
     size_t other_len = 0;
     OK(plasmid_host_initiate(a, out, PLASMID_MIN_BUDGET, &len));

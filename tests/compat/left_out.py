@@ -112,6 +112,9 @@ C_ONLY_COMPILED_AGAIN = {
 # The checks in tests/c that fail by chance. A program that fails at one of them runs once more.
 C_BY_CHANCE = {
     "durable.c:98:": "damages a random byte by writing 0xee, which it already is in 1 of 256 runs",
+    # The same check, in the oldest and in the newest release.
+    "host.c:220:": "expects two random digests to differ, which fails in 1 of 81 runs",
+    "host.c:143:": "expects two random digests to differ, which fails in 1 of 81 runs",
 }
 
 # The constants of plasmid.h that change with every version.
