@@ -249,7 +249,12 @@ impl Channel {
     /// How long the channel needs to bring a packet: the longest of a round trip, the mean time
     /// between two segments, and the time since the last one.
     pub(crate) fn delay_ms(&self, now: u64) -> u64 {
-        self.sender.trip().mean_ms().max(self.gap_ms(now)).max(now - self.progress_at)
+        self.sender.trip().mean_ms().max(self.gap_ms(now)).max(self.silence_ms(now))
+    }
+
+    /// The time since the last progress.
+    pub(crate) const fn silence_ms(&self, now: u64) -> u64 {
+        now - self.progress_at
     }
 
     /// How long the channel needs to bring as much as a new one brings in its first round trip. It

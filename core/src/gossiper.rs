@@ -390,7 +390,7 @@ impl Gossiper {
     /// prove about the two states, the reply, and the rest of the round.
     fn on_message(&mut self, host: &mut Host, arrival: &Arrival<'_>, mut terms: Terms) {
         let Arrival { message, call, .. } = arrival;
-        let is_loading = !self.is_ready() && self.catch_up.is_pulling();
+        let is_loading = !self.is_ready() && self.catch_up.is_pull_flowing(self.now);
         match call {
             Some(call) => self.on_answer(host, call, message.sender.short),
             None => self.replier().on_request(host, message, is_loading, &mut terms),

@@ -254,13 +254,22 @@ impl CatchUp {
     }
 
     pub(super) fn is_pulling(&self) -> bool {
-        self.opened().any(|it| matches!(it.transfer.goal(), Some(Goal::Pull)))
+        self.pulls().next().is_some()
+    }
+
+    /// Whether a pull has brought something within the last interval.
+    pub(super) fn is_pull_flowing(&self, now: u64) -> bool {
+        self.pulls().any(|channel| channel.silence_ms(now) <= self.pace.interval_ms)
     }
 
     /// For each pull, how long it needs for what a new one would bring in a round trip.
     pub(super) fn pull_delays_ms(&self, now: u64) -> impl Iterator<Item = u64> {
+        self.pulls().map(move |channel| channel.delay_ms(now).max(channel.first_window_ms(now)))
+    }
+
+    fn pulls(&self) -> impl Iterator<Item = &Channel> {
         let pulls = self.opened().filter(|it| matches!(it.transfer.goal(), Some(Goal::Pull)));
-        pulls.map(move |it| it.channel.delay_ms(now).max(it.channel.first_window_ms(now)))
+        pulls.map(|it| &it.channel)
     }
 
     fn opened(&self) -> impl Iterator<Item = &Connection> {

@@ -3,7 +3,7 @@
 use plasmid_core::{Config, MessageKind, Status};
 use plasmid_tests::datagrams::{Member, Network, Process, name, options};
 
-use super::{Cluster, cluster, cluster_with, has_shared, join, seeds, share};
+use super::{Cluster, cluster, cluster_with, has_shared, join, seeds, set, share};
 
 /// Adds a member whose link carries 20 kB/s, and waits until it is ready.
 fn join_slowly(net: &mut Cluster) {
@@ -166,4 +166,19 @@ fn a_program_that_ignores_the_timeout_still_gets_a_fast_channel() {
         let ms = net.until(60_000, |it| it.member.get(0, "large").is_some());
         assert!(ms.is_some_and(|ms| ms <= 4_000), "{ms:?} ms");
     }
+}
+
+/// The newcomer's pull stays open for a failure timeout.
+#[test]
+fn a_newcomer_whose_source_has_died_passes_on_its_writes() {
+    seeds(4, |seed| {
+        let net = &mut cluster(seed, 3);
+        set(net, 0, "large", &vec![7; 500_000]);
+        net.link(0).upload = Some(20_000);
+        join(net, |_| {});
+        net.run(2_000);
+        net.stop(0);
+        share(net, 3, "own", &vec![7; 50_000]);
+        net.until(5_000, has_shared("own")).expect("the value");
+    });
 }
