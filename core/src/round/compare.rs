@@ -271,28 +271,30 @@ impl<'a> Comparer<'a, '_> {
             }
             self.participant(short, copy, reached);
         };
-        while let Some(line) = lines.next_if(|line| distance(line.short) < distance(part.first)) {
-            compare(line.short, view.held(line.short), Some(line));
+        // Compares a copy, and the lines before it. Returns whether the digest lists that copy.
+        let mut compare_up_to = |short, copy| {
+            while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
+                compare(line.short, view.held(line.short), Some(line));
+            }
+            let line = lines.next_if(|line| line.short == short);
+            compare(short, Some(copy), line);
+            line.is_some()
+        };
+        for (short, copy) in sample.earlier_maps(view, part, range) {
+            compare_up_to(short, Held::Map(copy));
         }
         for (copies, (short, copy)) in view.in_range(part).enumerate() {
             if sample.is_full(&digest, copies, key_bytes) {
                 part.last = short.wrapping_sub(1);
                 break;
             }
-            while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
-                compare(line.short, None, Some(line));
-            }
-            let line = lines.next_if(|line| line.short == short);
-            if let (Held::Key(SharedKey { key, bytes, withheld: None, .. }), None) = (copy, line) {
+            let is_listed = compare_up_to(short, copy);
+            if !is_listed && let Held::Key(SharedKey { key, bytes, withheld: None, .. }) = copy {
                 key_bytes += key.len() + bytes.len();
             }
-            compare(short, Some(copy), line);
         }
         for (short, copy) in sample.later_maps(view, part, range) {
-            while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
-                compare(line.short, view.held(line.short), Some(line));
-            }
-            compare(short, Some(Held::Map(copy)), lines.next_if(|line| line.short == short));
+            compare_up_to(short, Held::Map(copy));
         }
         lines.for_each(|line| compare(line.short, view.held(line.short), Some(line)));
         // The wants can be out of order, because the range of a digest can wrap around.

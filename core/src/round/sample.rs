@@ -66,14 +66,26 @@ impl Sample {
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }
 
-    /// If maps go first on a stream, returns up to `max_copies` of those after the compared `part`.
+    /// If maps go first, returns up to `max_copies` of those before the compared `part`.
+    pub(super) fn earlier_maps<'a>(
+        &self,
+        view: &'a View,
+        part: Range,
+        range: Range,
+    ) -> impl Iterator<Item = (ShortId, &'a Replica)> + use<'a> {
+        let has_rest = self.maps_first && part.first != range.first;
+        let rest = Range { last: part.first.wrapping_sub(1), ..range };
+        view.participants_in(rest).take(if has_rest { self.max_copies } else { 0 })
+    }
+
+    /// If maps go first, returns up to `max_copies` of those after the compared `part`.
     pub(super) fn later_maps<'a>(
         &self,
         view: &'a View,
         part: Range,
         range: Range,
     ) -> impl Iterator<Item = (ShortId, &'a Replica)> + use<'a> {
-        let has_rest = self.maps_first && self.policy.resumes && part.last != range.last;
+        let has_rest = self.maps_first && part.last != range.last;
         let rest = Range { first: part.last.wrapping_add(1), ..range };
         view.participants_in(rest).take(if has_rest { self.max_copies } else { 0 })
     }

@@ -27,6 +27,18 @@ fn a_newcomer_gets_the_members_first_and_is_ready_with_the_keys() {
 }
 
 #[test]
+fn the_first_answer_brings_the_members_among_many_keys() {
+    seeds(4, |seed| {
+        let net = &mut cluster(seed, 5);
+        fill(net, 0, 0..10_000);
+        net.run(10_000);
+        join(net, |_| {});
+        net.run(20);
+        assert!((0..5).all(|id| is_alive(id)(&net.processes[5])));
+    });
+}
+
+#[test]
 fn a_newcomer_becomes_ready_although_all_maps_change_all_the_time() {
     let net = &mut cluster(1, 100);
     for step in 0..3_000 {
