@@ -144,6 +144,11 @@ impl FakeDisk {
         volume.sync_names(directory.parent().expect("the root stays"));
     }
 
+    /// Makes the names in a directory durable, but not the contents of its files.
+    pub(crate) fn sync_names(&self, directory: &Path) {
+        self.volume().sync_names(directory);
+    }
+
     /// Does what the command `sync` does.
     pub(crate) fn sync_all(&self) {
         let mut volume = self.volume();

@@ -258,6 +258,8 @@ impl Search {
         match self.below(6) {
             _ if path.extension().is_some_and(|it| it == "old") => {
                 let _ = self.disk.rename(path, &path.with_extension(""));
+                // Otherwise a power cut could move the file away again, after the next writes.
+                self.disk.sync_names(Path::new(DIRECTORY));
                 self.state().returned_slots +=
                     usize::from(path.to_string_lossy().contains(".slot"));
             }
