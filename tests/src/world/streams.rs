@@ -20,6 +20,8 @@ pub(super) struct Connection {
     relays: [bool; 2],
     /// The share of the transfers whose pushes are lost, in percent.
     loss: u8,
+    /// The time since which bytes may have waited at one of the ends.
+    busy_since_ms: Option<u64>,
 }
 
 impl World {
@@ -31,8 +33,22 @@ impl World {
         if mode == Mode::PushPull {
             self.report(b, Event::Connected(self.serial, a));
         }
-        let (number, relays) = (self.serial, [false; 2]);
-        Connection { number, hosts: [a, b], stream, exchange, mode, relays, loss: 0 }
+        Connection {
+            number: self.serial,
+            hosts: [a, b],
+            stream,
+            exchange,
+            mode,
+            relays: [false; 2],
+            loss: 0,
+            busy_since_ms: None,
+        }
+    }
+
+    /// The longest time for which bytes may have waited on a stream that has not fallen silent.
+    pub(super) fn stream_delay_ms(&self) -> u64 {
+        let oldest = self.connections.iter().filter_map(|it| it.busy_since_ms).min();
+        oldest.map_or(0, |since_ms| self.now_ms - since_ms)
     }
 
     /// Enables pushes at the initiator, at the responder, or at both. None, some or all of the
@@ -124,7 +140,13 @@ impl World {
         if connection.exchange.rounds() > rounds[1] && mode == Mode::PushPull {
             self.report(b, Event::RoundCompleted(number, a));
         }
-        Some(request.len() + response.len())
+        let len = request.len() + response.len();
+        if len == 0 {
+            connection.busy_since_ms = None;
+        } else {
+            connection.busy_since_ms.get_or_insert(self.now_ms);
+        }
+        Some(len)
     }
 
     /// Moves bytes until both ends are silent. Returns whether the connection is still usable.

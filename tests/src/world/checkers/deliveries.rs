@@ -73,7 +73,7 @@ struct Post {
     topic: &'static str,
     value: Vec<u8>,
     sent_ms: u64,
-    /// The longest time since then that a host could not measure: a datagram was under way, or a
+    /// The longest time since then that a host could not measure: bytes were under way, or a
     /// host has not ticked, or its clock has jumped.
     unseen_ms: u64,
 }
@@ -216,7 +216,8 @@ impl Deliveries {
                 (process.ticked_ms, self.asking) = (now_ms, None);
                 unseen_ms = self.skews.insert(at, skew_ms).map_or(0, |it| it.abs_diff(skew_ms));
                 let under_way = world.packets.iter().filter_map(|it| self.datagrams.get(&it.bytes));
-                unseen_ms += under_way.map(|(sent_ms, _)| now_ms - sent_ms).max().unwrap_or(0);
+                let delay_ms = under_way.map(|(sent_ms, _)| now_ms - sent_ms).max().unwrap_or(0);
+                unseen_ms += delay_ms.max(world.stream_delay_ms());
             }
             // Only the wall clock can tell how old the messages in a file are.
             Event::Started(Source::File | Source::Snapshot, _) => {
