@@ -116,6 +116,8 @@ fn the_others_get_what_modest_idle_and_unpaced_hosts_leave() {
     let (mut all, before) = (greedy(16), total(&mut greedy(16)));
     all.members[..8].iter_mut().for_each(|member| member.rate = 0.0);
     all.members[8..14].iter_mut().for_each(|member| member.desire(0.2));
+    // A modest host writes too rarely for random sizes to even out.
+    all.members[8..14].iter_mut().for_each(|member| member.sizes = 52..=52);
     all.members[8..11].iter_mut().for_each(|member| member.host.set_writes_per_minute(0));
     all.members[15].sizes = 200..=300;
     let (staleness, bytes) = observe(&mut all);
