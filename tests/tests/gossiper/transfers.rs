@@ -178,7 +178,8 @@ fn a_newcomer_whose_source_has_died_passes_on_its_writes() {
         join(net, |_| {});
         net.run(2_000);
         net.stop(0);
+        net.run(4_000);
         share(net, 3, "own", &vec![7; 50_000]);
-        net.until(5_000, has_shared("own")).expect("the value");
+        net.until(1_000, has_shared("own")).expect("the value");
     });
 }
