@@ -377,7 +377,7 @@ impl Gossiper {
             }
             Ok(Some(Outcome::Undecoded { peer, .. } | Outcome::Paused { peer })) => {
                 if let Some(callee) = self.members.callee(peer) {
-                    self.waiting.add(callee, 0, None);
+                    self.waiting.add(callee, 0, false);
                 }
             }
             Ok(Some(Outcome::Unproven) | None) => {}
@@ -430,8 +430,7 @@ impl Gossiper {
         host: &'a mut Host,
     ) -> (&'a mut CatchUp, &'a mut Outlet, Surroundings<'a>) {
         // A host that is still loading would have to compare its whole state for each new pull.
-        let has_waiting_news =
-            self.is_ready() && self.waiting.news_age_ms(self.now) > self.pace.interval_ms;
+        let has_waiting_news = self.is_ready() && self.waiting.has_news();
         let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
         let stage = readiness.stage();
         (catch_up, outlet, Surroundings { host, members, stage, has_waiting_news, now: *now })
@@ -543,8 +542,8 @@ impl Gossiper {
     fn pull_again(&mut self, arrival: &Arrival<'_>, has_replied: bool) {
         match pulls::repeat(arrival, &self.members, &self.pace) {
             Repeat::Pull(callee) => {
-                let news_at = arrival.tells_of_news().then_some(self.now);
-                self.waiting.add(callee, arrival.full_trip_ms(self.pace.budget), news_at);
+                let trip_ms = arrival.full_trip_ms(self.pace.budget);
+                self.waiting.add(callee, trip_ms, arrival.tells_of_news());
             }
             Repeat::InPlaceOfReply(callee, purpose) if !has_replied => self.call(callee, purpose),
             Repeat::InPlaceOfReply(..) => {}

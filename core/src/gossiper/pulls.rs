@@ -74,25 +74,24 @@ struct Source {
     callee: Callee,
     /// The round trip by which its pull will be admitted.
     trip_ms: u64,
-    /// The time at which it has first told of news.
-    news_at: Option<u64>,
+    /// Whether it has told of updates that no running pull is likely to bring.
+    has_news: bool,
 }
 
 impl Waiting {
     /// The round trip to `callee` counts as at least `min_trip_ms`.
-    pub(super) fn add(&mut self, callee: Callee, min_trip_ms: u64, news_at: Option<u64>) {
+    pub(super) fn add(&mut self, callee: Callee, min_trip_ms: u64, has_news: bool) {
         let earlier = self.0.extract_if(.., |it| it.callee.address == callee.address).next();
-        let news_at = earlier.and_then(|it| it.news_at).or(news_at);
+        let has_news = has_news || earlier.is_some_and(|it| it.has_news);
         if self.0.len() == MAX_PULLS {
             self.0.remove(0);
         }
         let trip_ms = callee.trip_ms.max(min_trip_ms);
-        self.0.push(Source { callee, trip_ms, news_at });
+        self.0.push(Source { callee, trip_ms, has_news });
     }
 
-    /// How long the oldest news has waited for a pull.
-    pub(super) fn news_age_ms(&self, now: u64) -> u64 {
-        self.0.iter().filter_map(|it| it.news_at).min().map_or(0, |at| now - at)
+    pub(super) fn has_news(&self) -> bool {
+        self.0.iter().any(|it| it.has_news)
     }
 
     /// Takes the first peer from which a pull may start.

@@ -35,7 +35,7 @@ pub(super) struct Surroundings<'a> {
     pub(super) host: &'a mut Host,
     pub(super) members: &'a mut Members,
     pub(super) stage: Stage,
-    /// Whether a peer has told of new updates, which have waited long for a pull.
+    /// Whether a peer has told of new updates, which wait for a pull.
     pub(super) has_waiting_news: bool,
     pub(super) now: u64,
 }
