@@ -584,6 +584,9 @@ impl Gossiper {
         self.update_readiness(host, is_round_due);
         self.push(&mut host.data);
         self.send_calls(host);
+        if !self.is_ready() {
+            self.catch_up.end_needless_pull(host, &mut self.outlet, self.now);
+        }
         let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
         self.due = self.next_due(host);

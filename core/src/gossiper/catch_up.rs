@@ -169,9 +169,7 @@ impl CatchUp {
         if matches!(other.goal(), Some(Goal::Pull)) || !other.is_receiving() {
             return None;
         }
-        self.connections.iter().position(|it| {
-            matches!(it.transfer.goal(), Some(Goal::Pull)) && it.transfer.peer() == other.peer()
-        })
+        self.connections.iter().position(|it| it.is_pull() && it.transfer.peer() == other.peer())
     }
 
     /// Records that a peer has answered a call. Drops the channels to an earlier process of it.
@@ -182,6 +180,18 @@ impl CatchUp {
         self.connections.retain(|it| {
             it.transfer.peer() != Some(peer.short) || it.listener.is_none_or(|it| it == peer.nonce)
         });
+    }
+
+    /// Closes the newest pull if the one before it is at least half as fast. That one has only been
+    /// stalled for a moment, and both would bring the same state.
+    pub(super) fn end_needless_pull(&mut self, host: &mut Host, outlet: &mut Outlet, now: u64) {
+        let delays_ms = Vec::from_iter(self.pull_delays_ms(now));
+        if let [.., earlier_ms, newest_ms] = delays_ms[..]
+            && earlier_ms <= 2 * newest_ms
+            && let Some(newest) = self.connections.iter_mut().rfind(|it| it.is_pull())
+        {
+            newest.close(host, outlet);
+        }
     }
 
     pub(super) fn clear(&mut self) {
@@ -268,8 +278,7 @@ impl CatchUp {
     }
 
     fn pulls(&self) -> impl Iterator<Item = &Channel> {
-        let pulls = self.opened().filter(|it| matches!(it.transfer.goal(), Some(Goal::Pull)));
-        pulls.map(|it| &it.channel)
+        self.connections.iter().filter(|it| it.is_pull()).map(|it| &it.channel)
     }
 
     fn opened(&self) -> impl Iterator<Item = &Connection> {
@@ -292,6 +301,10 @@ impl CatchUp {
 }
 
 impl Connection {
+    const fn is_pull(&self) -> bool {
+        matches!(self.transfer.goal(), Some(Goal::Pull))
+    }
+
     fn is_busy_with(&self, peer: ShortId) -> bool {
         let is_busy = self.transfer.is_in_round() || self.channel.unsent_len() > 0;
         is_busy && self.transfer.peer() == Some(peer)

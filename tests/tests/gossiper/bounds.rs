@@ -208,6 +208,27 @@ fn a_newcomer_loads_the_state_about_once(runs: u64) {
     });
 }
 
+/// The newcomer starts a second pull during the pause.
+#[test]
+fn a_newcomer_loads_the_state_once_although_its_source_pauses() {
+    seeds(4, |seed| {
+        let net = &mut servers(seed, 0);
+        (0..2_000).for_each(|key| share(net, 0, &format!("k{key}"), &[7; 1_000]));
+        net.run(10_000);
+        net.link(SERVERS).download = Some(100_000);
+        net.log = Some(Vec::new());
+        join(net, |_| {});
+        net.run(1_000);
+        net.stop(0);
+        net.run(4_000);
+        net.pump(0);
+        net.until(60_000, Member::is_ready).expect("readiness");
+        let log = net.log.take().expect("a log");
+        let bytes: usize = log.iter().filter(|it| it.to == SERVERS).map(|it| it.bytes.len()).sum();
+        assert!(bytes <= 2_800_000, "{bytes} bytes");
+    });
+}
+
 /// Its link is too fast to look slow by its round trips, and needs ten seconds for the value.
 #[test]
 fn a_long_upload_does_not_keep_its_receiver_from_other_writes() {
