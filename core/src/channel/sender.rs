@@ -168,7 +168,7 @@ impl Sender {
     pub(super) fn probe_due(&self) -> Option<u64> {
         let is_unanswered = |segment: &Segment| segment.last.serial > self.arrived_serial;
         let is_needed = self.under_way.values().any(is_unanswered);
-        is_needed.then(|| self.active_at + self.trip.retry_ms(self.probes))
+        is_needed.then(|| self.active_at + self.trip.probe_ms(self.probes))
     }
 
     pub(super) fn next_probe(&mut self, now: u64) -> Option<Data<'static>> {

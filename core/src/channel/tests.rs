@@ -222,6 +222,14 @@ fn a_silent_channel_ends_at_its_timeout_if_the_round_trips_have_become_short() {
 }
 
 #[test]
+fn a_sender_with_long_round_trips_probes_often_within_the_timeout_of_its_peer() {
+    let Pair { ends: [_, mut end], now, .. } = transfer(Link { delay_ms: 2_000, ..GOOD }, 100, 1);
+    let later = now..now + SETTINGS.timeout_ms;
+    let count = later.filter_map(|now| end.next_signal(now)).count();
+    assert!((7..10).contains(&count), "{count} probes");
+}
+
+#[test]
 fn a_receiver_keeps_a_limited_number_of_bytes_behind_a_missing_segment() {
     let Pair { ends: [_, mut end], now, .. } = transfer(GOOD, 1, 1);
     let bytes = &[7; 60_000];

@@ -7,6 +7,9 @@ const MIN_MARGIN_MS: u64 = 3;
 /// loss often hits a few in a row.
 const ATTEMPTS_PER_DOUBLING: u32 = 3;
 
+/// Two probes are at most this many of the longest waits apart, however long a round trip takes.
+const MAX_PROBE_WAITS: u64 = 4;
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Trip {
     /// The moving average and the mean deviation, in eighths of a millisecond.
@@ -51,5 +54,11 @@ impl Trip {
         let backoff = (attempts / ATTEMPTS_PER_DOUBLING).min(16);
         let max_ms = self.max_retry_ms.max(self.mean_ms()) + MIN_MARGIN_MS;
         ((late_ms + MIN_MARGIN_MS) << backoff).min(max_ms)
+    }
+
+    /// The wait before a probe. Probes also keep the peer from giving up, and its patience can be
+    /// short, because it may not have measured the queue on this side.
+    pub(super) fn probe_ms(&self, attempts: u32) -> u64 {
+        self.retry_ms(attempts).min(MAX_PROBE_WAITS * self.max_retry_ms + MIN_MARGIN_MS)
     }
 }
