@@ -173,6 +173,11 @@ impl Channel {
         self.sender.unsent_len()
     }
 
+    /// The time that the bytes so far have needed to leave, without the pauses between two writes.
+    pub(crate) const fn busy_ms(&self) -> u64 {
+        self.sender.busy_ms()
+    }
+
     /// Returns the next packet without bytes of the stream. These are small, and should not wait.
     pub(crate) fn next_signal(&mut self, now: u64) -> Option<Vec<u8>> {
         match self.stage {

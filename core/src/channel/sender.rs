@@ -30,6 +30,9 @@ struct Segment {
 #[derive(Debug)]
 pub(super) struct Sender {
     unsent: VecDeque<u8>,
+    /// The time for which there have been unsent bytes, counted up to `counted_until`.
+    busy_ms: u64,
+    counted_until: u64,
     /// The segments that the peer has not acknowledged, by their numbers.
     under_way: BTreeMap<u64, Segment>,
     segment_bytes: usize,
@@ -57,6 +60,8 @@ impl Sender {
     pub(super) fn new(segment_bytes: usize, trip: Trip) -> Self {
         Sender {
             unsent: VecDeque::new(),
+            busy_ms: 0,
+            counted_until: 0,
             under_way: BTreeMap::new(),
             segment_bytes,
             next_number: 0,
@@ -92,7 +97,20 @@ impl Sender {
 
     pub(super) fn write(&mut self, bytes: &[u8], now: u64) {
         self.restart_pacing(now);
+        self.count_busy_time(now);
         self.unsent.extend(bytes);
+    }
+
+    pub(super) const fn busy_ms(&self) -> u64 {
+        self.busy_ms
+    }
+
+    /// Call this before `unsent` changes.
+    fn count_busy_time(&mut self, now: u64) {
+        if !self.unsent.is_empty() {
+            self.busy_ms += now - self.counted_until;
+        }
+        self.counted_until = now;
     }
 
     pub(super) fn unsent_len(&self) -> usize {
@@ -153,6 +171,7 @@ impl Sender {
                 (number, self.under_way.remove(&number)?.bytes)
             }
             _ => {
+                self.count_busy_time(now);
                 let len = self.segment_bytes.min(self.unsent.len());
                 self.next_number += 1;
                 (self.next_number - 1, self.unsent.drain(..len).collect())

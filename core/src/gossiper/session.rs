@@ -116,12 +116,12 @@ impl Session {
         around: &mut Surroundings<'_>,
         bytes: &[u8],
         stream: StreamTerms,
-        age_ms: u64,
+        busy_ms: u64,
     ) -> Result<Answer, Error> {
         let mut terms = self.terms(around, stream);
         let plain = terms.unpack(bytes)?;
         let mut message = terms.decode(&plain)?;
-        let room = self.message_bytes(age_ms).max(ANSWER_FACTOR * plain.len());
+        let room = self.message_bytes(busy_ms).max(ANSWER_FACTOR * plain.len());
         terms.budget = terms.budget.min(room);
         steps::spare_closed_host(around.host, &mut message);
         let peer = self.peer.get_or_insert_with(|| Peer {
@@ -164,9 +164,10 @@ impl Session {
         Ok(answer)
     }
 
-    /// The size of the next answer, on a channel of this age.
-    fn message_bytes(&self, age_ms: u64) -> usize {
-        let timely = self.sent_bytes as u64 * MESSAGE_MS / age_ms.max(1);
+    /// The size of the next answer, if the earlier ones have needed `busy_ms` to leave. The waits
+    /// for the peer's requests do not count, because larger answers make them rarer.
+    fn message_bytes(&self, busy_ms: u64) -> usize {
+        let timely = self.sent_bytes as u64 * MESSAGE_MS / busy_ms.max(1);
         let max = timely.max(2 * FIRST_MESSAGE_BYTES as u64);
         let doubled = 2 * self.sent_bytes as u64;
         FIRST_MESSAGE_BYTES.max(doubled.min(max) as usize)

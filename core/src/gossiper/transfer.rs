@@ -118,8 +118,8 @@ impl Transfer {
     ) -> Result<Option<Outcome>, Error> {
         let bytes = channel.receive(packet, around.now);
         let rounds = self.rounds();
-        let age_ms = around.now - channel.started_at();
-        let respond = |message: &[u8], terms| self.session.respond(around, message, terms, age_ms);
+        let busy_ms = channel.busy_ms();
+        let respond = |message: &[u8], terms| self.session.respond(around, message, terms, busy_ms);
         match &mut self.end {
             End::Initiator { stream, .. } => stream.receive_with(&bytes, respond)?,
             End::Responder(exchange) => exchange.receive_with(&bytes, respond)?,
@@ -127,6 +127,7 @@ impl Transfer {
         if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
             return Ok(Some(Outcome::Undecoded { peer, cells }));
         }
+        let age_ms = around.now - channel.started_at();
         let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
         if self.rounds() == rounds {
             if may_pause

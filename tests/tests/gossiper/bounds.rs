@@ -80,6 +80,7 @@ fn large_values_travel_within_these_bounds() {
         (Line { loss: 0.2, ..good }, 1_000_000, 5_000, 1_450_000),
         (Line { loss: 0.3, ..good }, 1_000_000, 8_000, 1_700_000),
         (Line { delay_ms: 90, ..good }, 1_000_000, 4_000, 1_100_000),
+        (Line { delay_ms: 140, loss: 0.3, ..good }, 1_000_000, 40_000, 1_700_000),
         (Line { speed: Some(100_000), queue_ms: 50, ..good }, 1_000_000, 13_000, 1_300_000),
         (Line { speed: Some(2_000), queue_ms: 5_000, ..good }, 100_000, 70_000, 130_000),
     ];
