@@ -103,7 +103,8 @@ fn a_transfer_takes_about_as_long_as_its_link_needs(runs: u64) {
         let link_ms = line.speed.map_or(0.0, |speed| 1000.0 * needed_bytes / speed as f64);
         // Each loss can cost round trips, and the first ones a whole interval.
         let trip_ms = (20 + 2 * line.delay_ms) as f64;
-        let waits_ms = 25.0 * trip_ms + line.loss * (60_000.0 + 600.0 * trip_ms);
+        let lost_push_ms = if line.loss > 0.0 { 1_000.0 } else { 0.0 };
+        let waits_ms = lost_push_ms + 25.0 * trip_ms + line.loss * (60_000.0 + 600.0 * trip_ms);
         assert!(ms as f64 <= 1.6 * link_ms + waits_ms, "{ms} ms on {line:?}");
         // Meanwhile, the two members ping each other.
         assert!(
