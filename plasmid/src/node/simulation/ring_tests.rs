@@ -323,7 +323,8 @@ fn damaged_memory_loses_nothing_and_works_again() {
             let at = [0, 1, 2, 3, (newest + cluster.rng.usize(..12)) % memory.len()];
             memory[at[cluster.rng.usize(..5)]].store(cluster.rng.u64(..), Ordering::Relaxed);
         }
-        cluster.converge(3 * SECOND);
+        // Damage can hide a record. An idle connection has a periodic round about every 2.5 s.
+        cluster.converge(5 * SECOND);
         assert_eq!(cluster.record.accusations, []);
         assert_eq!(write(&mut cluster, &[0, 1, 2, 3]), (MS, 0));
     });
