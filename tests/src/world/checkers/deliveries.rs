@@ -12,6 +12,9 @@ use crate::world::{Call, Checker, Event, Packet, Source, World};
 /// A message counts as in flight for this long: for a tick of its sender, and the error of a clock.
 const IN_FLIGHT_MS: u64 = 4_000;
 
+/// A reader cannot tell a sender whose clock is up to this far ahead from a late tick of its own.
+const MAX_AHEAD_MS: i64 = 2_500;
+
 /// Checks these rules for the messages that come from the [steps](crate::world::messages):
 ///
 /// * A reader gets only messages for it, unchanged, at most once, and in their sender's order.
@@ -73,6 +76,8 @@ struct Post {
     topic: &'static str,
     value: Vec<u8>,
     sent_ms: u64,
+    /// The error of the sender's clock.
+    skew_ms: i64,
     /// The longest time since then that a host could not measure: bytes were under way, or a
     /// host has not ticked, or its clock has jumped.
     unseen_ms: u64,
@@ -147,6 +152,7 @@ impl Checker for Deliveries {
                     topic,
                     value: value.clone(),
                     sent_ms: world.now_ms,
+                    skew_ms: world.machines[at].spec.clock_skew_ms.unwrap_or(0),
                     unseen_ms: 0,
                 };
                 for ((at, _), reader) in &mut self.readers {
@@ -284,7 +290,9 @@ impl Deliveries {
         let ids = &self.processes[post.process].ids;
         assert!(ids.iter().any(|id| id == message.sender()), "a wrong sender: {message:?}");
         assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
-        let started_ms = self.process(at).started_ms;
+        let ahead_ms = post.skew_ms - world.machines[at].spec.clock_skew_ms.unwrap_or(0);
+        let ahead_ms = ahead_ms.clamp(0, MAX_AHEAD_MS).unsigned_abs();
+        let started_ms = self.process(at).started_ms.saturating_sub(ahead_ms);
         let is_inherited = self.process(at).inherited.contains(&number);
         let is_before_start = post.is_before(started_ms, world) && !is_inherited;
         let is_old = reader.old.contains(&number) || is_before_start;
