@@ -136,7 +136,7 @@ impl Connection {
     /// Reads the host's messages, and returns them. An initiator starts a round if it can.
     ///
     /// Asserts that they are well-formed, that each message gets at most one answer, and that the
-    /// requests of a round do not move backwards.
+    /// requests for the rest of a delta do not move backwards.
     pub fn read(&mut self, host: &mut Host) -> Vec<Vec<u8>> {
         let sent = self.transmit(host);
         let messages =
@@ -163,6 +163,9 @@ impl Connection {
                 let first = digest.range().map_or(0, |range| range.0);
                 assert!(self.asked <= first, "the host asks from {}, then {first}", self.asked);
                 self.asked = first;
+            } else {
+                // The host has all that it has asked for, so its next request starts a new pass.
+                self.asked = 0;
             }
             let has_request = message.want.is_some() || message.digest.is_some();
             let has_rest = message.more.is_some_and(|more| more.from.is_some());
