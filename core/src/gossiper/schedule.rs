@@ -13,6 +13,10 @@ use crate::wire::short::ShortId;
 /// A silent seed or a failed member is tried in one of this many rounds.
 const LOST_EVERY: u64 = 5;
 
+/// A host that has found nobody calls its seeds this often in an interval. The name of a service
+/// with one other member leads to the host itself every second time.
+const SEARCHES_PER_INTERVAL: u64 = 12;
+
 /// A host's place in one interval.
 pub(super) struct Turn {
     pub(super) own: ShortId,
@@ -45,7 +49,7 @@ impl Schedule {
             // Hosts that start together must not stay in step.
             rng.u64(1..=self.pace.interval_ms)
         } else if has_found_nobody {
-            self.pace.retry_ms()
+            self.pace.interval_ms.div_ceil(SEARCHES_PER_INTERVAL)
         } else {
             self.pace.interval_ms
         };
