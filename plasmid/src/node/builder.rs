@@ -341,6 +341,6 @@ fn default_id(port: Option<u16>) -> Vec<u8> {
 
 /// Returns a visitor id with a random suffix, as containers can share hostnames and process ids.
 fn visitor_id() -> Result<Vec<u8>, Error> {
-    let suffix = format!("-{:04x}", new_process()?.nonce as u16);
+    let suffix = format!("-{:08x}", new_process()?.nonce as u32);
     Ok([plasmid_core::Host::VISITOR_PREFIX, &default_id(None), suffix.as_bytes()].concat())
 }

@@ -152,7 +152,7 @@ impl Identity {
     /// tries again.
     fn rename(&mut self, cx: &mut Context) -> Result<Option<Vec<u8>>, Error> {
         let Some(id) = &self.default else { return Ok(None) };
-        let new = [id, format!("-{:04x}", self.rng.u16(..)).as_bytes()].concat();
+        let new = [id, format!("-{:08x}", self.rng.u32(..)).as_bytes()].concat();
         let result = cx.host.lock().write(|host| host.rename(&new))?;
         if !ignore_nonfatal(result.map(|_| true).map_err(Error::from))? {
             return Ok(None);
