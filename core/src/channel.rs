@@ -180,6 +180,9 @@ impl Channel {
 
     /// Returns the next packet without bytes of the stream. These are small, and should not wait.
     pub(crate) fn next_signal(&mut self, now: u64) -> Option<Vec<u8>> {
+        if self.deadline() <= now {
+            return self.close();
+        }
         match self.stage {
             Stage::Opening { due, attempts, credit } if due <= now => {
                 let packet = self.encode(Body::Open(self.own));

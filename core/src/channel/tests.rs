@@ -226,7 +226,15 @@ fn a_sender_with_long_round_trips_probes_often_within_the_timeout_of_its_peer() 
     let Pair { ends: [_, mut end], now, .. } = transfer(Link { delay_ms: 2_000, ..GOOD }, 100, 1);
     let later = now..now + SETTINGS.timeout_ms;
     let count = later.filter_map(|now| end.next_signal(now)).count();
-    assert!((7..10).contains(&count), "{count} probes");
+    assert!((25..35).contains(&count), "{count} probes");
+}
+
+#[test]
+fn an_end_that_gives_up_tells_its_peer() {
+    let Pair { ends: [mut peer, mut end], now, .. } = transfer(GOOD, 100, 1);
+    let packet = end.next_signal(now + SETTINGS.timeout_ms).expect("a packet");
+    peer.receive(Packet::decode(&packet).expect("a valid packet").body, now);
+    assert!(peer.is_over(now));
 }
 
 #[test]

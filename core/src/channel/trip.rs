@@ -7,8 +7,8 @@ const MIN_MARGIN_MS: u64 = 3;
 /// loss often hits a few in a row.
 const ATTEMPTS_PER_DOUBLING: u32 = 3;
 
-/// Two probes are at most this many of the longest waits apart, however long a round trip takes.
-const MAX_PROBE_WAITS: u64 = 4;
+/// The first probe leaves after at most this many of the longest waits.
+const FIRST_PROBE_WAITS: u64 = 4;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Trip {
@@ -56,9 +56,10 @@ impl Trip {
         ((late_ms + MIN_MARGIN_MS) << backoff).min(max_ms)
     }
 
-    /// The wait before a probe. Probes also keep the peer from giving up, and its patience can be
-    /// short, because it may not have measured the queue on this side.
+    /// The wait before a probe. It does not grow with long round trips, because enough probes must
+    /// fit into a timeout. The queue that has made them long may be gone, or unknown to the peer.
     pub(super) fn probe_ms(&self, attempts: u32) -> u64 {
-        self.retry_ms(attempts).min(MAX_PROBE_WAITS * self.max_retry_ms + MIN_MARGIN_MS)
+        let waits = if attempts == 0 { FIRST_PROBE_WAITS } else { 1 };
+        self.retry_ms(attempts).min(waits * self.max_retry_ms + MIN_MARGIN_MS)
     }
 }

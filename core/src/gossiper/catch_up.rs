@@ -201,7 +201,6 @@ impl CatchUp {
     /// Queues the packets that are due, and drops the channels that are over.
     pub(super) fn transmit(&mut self, around: &mut Surroundings<'_>, outlet: &mut Outlet) {
         let now = around.now;
-        self.connections.retain(|it| !it.channel.is_over(now));
         for Connection { path, channel, transfer, .. } in &mut self.connections {
             transfer.feed(around, channel);
             while let Some(packet) = channel.next_signal(now) {
