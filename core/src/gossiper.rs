@@ -417,7 +417,9 @@ impl Gossiper {
         }
         if let Some(goal) = goal {
             let has_opened = self.open(host, arrival, goal, &answer, reply_len);
-            if !has_opened {
+            if has_opened {
+                self.waiting.remove(message.sender.short);
+            } else {
                 self.pull_again(arrival, reply_len > 0);
             }
         } else if arrival.has_more(&answer, self.readiness.is_loading(self.now)) {

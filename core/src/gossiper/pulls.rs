@@ -90,6 +90,11 @@ impl Waiting {
         self.0.push(Source { callee, trip_ms, has_news });
     }
 
+    /// Forgets a peer from which a transfer is bringing all that it has told of.
+    pub(super) fn remove(&mut self, peer: ShortId) {
+        self.0.retain(|it| it.callee.member != Some(peer));
+    }
+
     pub(super) fn has_news(&self) -> bool {
         self.0.iter().any(|it| it.has_news)
     }
