@@ -181,7 +181,10 @@ impl Channel {
     /// Returns the next packet without bytes of the stream. These are small, and should not wait.
     pub(crate) fn next_signal(&mut self, now: u64) -> Option<Vec<u8>> {
         if self.deadline() <= now {
-            return self.close();
+            // Only a peer that lacks bytes is waiting. Any other one has probably ended.
+            let is_awaited = self.sender.has_unacked();
+            let packet = self.close();
+            return if is_awaited { packet } else { None };
         }
         match self.stage {
             Stage::Opening { due, attempts, credit } if due <= now => {

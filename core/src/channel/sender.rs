@@ -117,6 +117,10 @@ impl Sender {
         self.unsent.len()
     }
 
+    pub(super) fn has_unacked(&self) -> bool {
+        !self.under_way.is_empty()
+    }
+
     /// Returns whether a further segment has arrived.
     pub(super) fn on_ack(&mut self, ack: Ack, now: u64) -> bool {
         if ack.serial >= self.next_serial {

@@ -230,7 +230,10 @@ fn a_sender_with_long_round_trips_probes_often_within_the_timeout_of_its_peer() 
 }
 
 #[test]
-fn an_end_that_gives_up_tells_its_peer() {
+fn an_end_that_gives_up_tells_its_peer_only_if_that_lacks_bytes() {
+    let Pair { ends: [mut idle, _], now, .. } = transfer(GOOD, 100, 1);
+    assert_eq!(idle.next_signal(now + SETTINGS.timeout_ms), None);
+
     let Pair { ends: [mut peer, mut end], now, .. } = transfer(GOOD, 100, 1);
     let packet = end.next_signal(now + SETTINGS.timeout_ms).expect("a packet");
     peer.receive(Packet::decode(&packet).expect("a valid packet").body, now);
