@@ -412,7 +412,8 @@ impl Gossiper {
             answer.message = None;
         }
         let reply_len = self.replier().reply(host, arrival, &mut answer, &terms);
-        if !host.has_stopped && arrival.needs_channel(&answer, self.readiness.stage()) {
+        let may_end = host.has_stopped || self.confirmations.has_farewell(host);
+        if !may_end && arrival.needs_channel(&answer, self.readiness.stage()) {
             goal.get_or_insert(Goal::Pull);
         }
         if let Some(goal) = goal {
@@ -627,13 +628,19 @@ impl Gossiper {
     }
 
     /// Asks members to confirm the final state of a host that has left or stopped.
-    fn say_farewell(&mut self, host: &Host) {
+    fn say_farewell(&mut self, host: &mut Host) {
         if host.has_stopped {
             self.stopped_at.get_or_insert(self.now);
         }
         let is_going = host.has_stopped || host.view().own().status == Status::Left;
-        if is_going && !self.confirmations.has_farewell(host) {
-            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
+        if !is_going {
+            return;
+        }
+        let ticket = farewell_ticket(host);
+        if self.confirmations.has_farewell(host) {
+            self.catch_up.close_after_farewell(host, &mut self.outlet, ticket);
+        } else {
+            self.ask(ticket, FAREWELLS, |_| true);
         }
     }
 

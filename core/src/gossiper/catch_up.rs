@@ -194,6 +194,22 @@ impl CatchUp {
         }
     }
 
+    /// Closes the channels of a host that may now end, so that no packets go to its successor. Only
+    /// those stay on which the program waits for another ticket than that of the `farewell`.
+    pub(super) fn close_after_farewell(
+        &mut self,
+        host: &mut Host,
+        outlet: &mut Outlet,
+        farewell: u64,
+    ) {
+        for connection in &mut self.connections {
+            match connection.transfer.goal() {
+                Some(Goal::Confirm(claim)) if claim.ticket != farewell => {}
+                _ => connection.close(host, outlet),
+            }
+        }
+    }
+
     pub(super) fn clear(&mut self) {
         self.connections.clear();
     }

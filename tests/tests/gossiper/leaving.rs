@@ -1,7 +1,7 @@
 //! `has_left` does not hide a write that nobody has.
 
 use plasmid_core::{Config, Digests, Host, Status};
-use plasmid_tests::datagrams::{Member, SERVICE, name, options, process};
+use plasmid_tests::datagrams::{CHANNEL, Member, SERVICE, name, options, process};
 
 use super::{Cluster, cluster, cluster_with, fill, gossiper, has_shared, join, seeds, share};
 
@@ -204,4 +204,28 @@ fn the_restart_of_a_peer_costs_a_leaving_member_no_failure_timeout() {
     run(net, 7_000);
     assert!(net.running().eq([0]));
     assert_eq!(net.processes[0].host.view().shared_len(), 10_000);
+}
+
+/// An earlier release can take over the address, and would warn of each such packet.
+#[test]
+fn no_channel_outlasts_a_member_that_has_left() {
+    seeds(10, |seed| {
+        let net = &mut cluster(seed, 4);
+        fill(net, 0, 0..3_000);
+        net.run(5_000);
+        for step in 0..20 + seed as usize % 20 {
+            (0..4).for_each(|at| fill(net, at, at * 100 + step..at * 100 + step + 30));
+            net.run(17);
+        }
+        leave(net, 3);
+        while net.running().count() == 4 {
+            run(net, 1);
+        }
+        net.run(20);
+        net.log = Some(Vec::new());
+        net.run(15_000);
+        let log = net.log.take().expect("a log");
+        let packet = log.iter().find(|it| it.to == 3 && it.bytes[0] == CHANNEL);
+        assert!(packet.is_none(), "{packet:?}");
+    });
 }
