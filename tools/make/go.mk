@@ -26,9 +26,10 @@ test-go: recordings ## Runs its tests. ONLY=TestName selects some
 
 # The same tests with the race detector. Then with all checks of pointers and the profiler's
 # signals, once with the collector before every call. Collections are cheaper on one core.
+# Go would reuse the programs of an earlier run, although the library has changed.
 test-go-deep: recordings
 	$(call go-tests,-race)
-	@mkdir -p target/go
+	@rm -rf target/go && mkdir -p target/go
 	$(go-static) GOEXPERIMENT=cgocheck2 MALLOC_PERTURB_=165 MallocScribble=1 $(isolated) $(GO) test \
 		-tags plasmid_static,plasmid_collect -ldflags=-s -count=1 -vet=off -short -cpu 1 \
 		-o ../target/go/collect.test -cpuprofile ../target/go/collect.prof .
