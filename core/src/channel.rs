@@ -173,7 +173,7 @@ impl Channel {
         self.sender.unsent_len()
     }
 
-    /// The time that the bytes so far have needed to leave, without the pauses between two writes.
+    /// The total time for which this end has had unsent bytes.
     pub(crate) const fn busy_ms(&self) -> u64 {
         self.sender.busy_ms()
     }

@@ -7,7 +7,7 @@ const MIN_MARGIN_MS: u64 = 3;
 /// loss often hits a few in a row.
 const ATTEMPTS_PER_DOUBLING: u32 = 3;
 
-/// The first probe leaves after at most this many of the longest waits.
+/// A sender waits at most this many times `max_retry_ms` before its first probe.
 const FIRST_PROBE_WAITS: u64 = 4;
 
 #[derive(Clone, Copy, Debug)]

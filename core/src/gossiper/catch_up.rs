@@ -194,8 +194,9 @@ impl CatchUp {
         }
     }
 
-    /// Closes the channels of a host that may now end, so that no packets go to its successor. Only
-    /// those stay on which the program waits for another ticket than that of the `farewell`.
+    /// Closes the channels of a host that may now end, so that no packets go to its successor.
+    /// `farewell` is the ticket of its departure. A channel with another ticket serves a
+    /// `wait_seen` of the program, and stays open.
     pub(super) fn close_after_farewell(
         &mut self,
         host: &mut Host,

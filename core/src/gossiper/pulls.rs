@@ -90,7 +90,7 @@ impl Waiting {
         self.0.push(Source { callee, trip_ms, has_news });
     }
 
-    /// Forgets a peer from which a transfer is bringing all that it has told of.
+    /// Takes a peer off the list. Call this when a transfer from that peer starts.
     pub(super) fn remove(&mut self, peer: ShortId) {
         self.0.retain(|it| it.callee.member != Some(peer));
     }

@@ -189,7 +189,8 @@ fn continues_slot_of_deleted_keys(reason: NoNote) -> bool {
     let slot = add(&first, "early.");
     first.host.close().expect("room");
 
-    let (operator, (sender, siblings)) = (disk.clone(), mpsc::channel());
+    let operator = disk.clone();
+    let (sender, siblings) = mpsc::channel();
     let mut has_acted = false;
     disk.set_hook(Some(Box::new(move || {
         if has_acted || !files_with(&operator, ".slot").iter().any(|it| it.bytes.is_empty()) {
