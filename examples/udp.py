@@ -1,9 +1,10 @@
 """A member of a cluster over UDP. It prints writes, failures and departures until a signal comes.
 
-Usage: PLASMID_SECRETS=... udp.py ADDRESS SEED [FILE]
+Usage: PLASMID_SECRETS=... [PLASMID_ID=...] udp.py ADDRESS SEED[,SEED...] [FILE]
 
 ADDRESS is where the others reach this member, such as 10.0.0.7:9001, [fd00::7]:9001 or db1:9001.
-SEED is the address of any member. The first one names itself. FILE becomes the key "file".
+Give all members the same seeds: the addresses of two or three of them.
+FILE becomes the key "file". Without PLASMID_ID, the member gets a new id at each start.
 """
 
 import asyncio
@@ -11,6 +12,7 @@ import os
 import signal
 import socket
 import sys
+import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -31,16 +33,28 @@ def spell(address: Any) -> str:
     return f"[{ip}]:{port}" if ":" in ip else f"{ip}:{port}"
 
 
+def open_socket(name: str) -> tuple[socket.socket, str]:
+    """Return a socket that listens at `name`, and the numeric form of `name`."""
+    own = resolve(name)[0]
+    address = spell(own)
+    # Debian resolves the machine's own name to 127.0.1.1, which other machines cannot reach.
+    if own[0] == "127.0.1.1" and name != address:
+        own = ("0.0.0.0", own[1])
+    udp = socket.socket(socket.AF_INET6 if "[" in address else socket.AF_INET, socket.SOCK_DGRAM)
+    udp.bind(own)
+    return udp, address
+
+
 class Link(asyncio.DatagramProtocol):
     """Carries the datagrams of a gossiper, in the background of the event loop."""
 
-    def __init__(self, gossiper: plasmid.Gossiper[bytes]) -> None:
+    def __init__(self, gossiper: plasmid.Gossiper[bytes], udp: socket.socket) -> None:
         self.gossiper = gossiper
+        self.udp = udp
+        self.quiet_until = 0.0
         self.has_gossiped = asyncio.Event()
 
-    def connection_made(self, transport: Any) -> None:
-        self.transport = transport
-        self.family = transport.get_extra_info("socket").family
+    def connection_made(self, _transport: Any) -> None:
         self.timer = asyncio.get_running_loop().call_soon(self.transmit)
 
     def connection_lost(self, _error: Exception | None) -> None:
@@ -53,14 +67,22 @@ class Link(asyncio.DatagramProtocol):
     def transmit(self) -> None:
         """Send what is due. Call this after a write, so that it leaves at once."""
         for address, datagram in self.gossiper.transmit():
-            # Looking up a name could block. A datagram that cannot be sent is like a lost one.
-            with suppress(OSError, ValueError):
-                to = resolve(address.decode(), self.family, socket.AI_NUMERICHOST)[0]
-                self.transport.sendto(datagram, to)
+            self.send_to(address.decode(errors="replace"), datagram)
         self.timer.cancel()
         timeout = self.gossiper.timeout_ms() / 1000
         self.timer = asyncio.get_running_loop().call_later(timeout, self.transmit)
         self.has_gossiped.set()
+
+    def send_to(self, address: str, datagram: bytes) -> None:
+        """A datagram that cannot be sent is like one that is lost, so the member goes on."""
+        try:
+            to = resolve(address, self.udp.family, socket.AI_NUMERICHOST)[0]  # a lookup could block
+            self.udp.sendto(datagram, to)
+        except (OSError, ValueError) as error:
+            # A member keeps trying addresses that it cannot reach, so print one line a minute.
+            if time.monotonic() >= self.quiet_until:
+                self.quiet_until = time.monotonic() + 60
+                print(f"cannot send to {address}: {error}", file=sys.stderr)
 
     async def progress(self) -> None:
         """Wait until the gossiper has handled its next datagram or timeout."""
@@ -103,18 +125,19 @@ async def leave(host: plasmid.Host[bytes], link: Link) -> None:
         print("no member has confirmed the departure", file=sys.stderr)
 
 
-async def main(name: str, seed: str, path: str | None = None) -> None:
-    own = (await asyncio.to_thread(resolve, name))[0]
-    address = spell(own)  # this is also a unique id
-    udp = socket.socket(socket.AF_INET6 if "[" in address else socket.AF_INET, socket.SOCK_DGRAM)
-    udp.bind(own)
-    seeds = await asyncio.to_thread(resolve, seed, udp.family)
+async def main(name: str, seeds: str, path: str | None = None) -> None:
+    udp, address = await asyncio.to_thread(open_socket, name)
+    found = []
+    for seed in seeds.split(","):
+        found += await asyncio.to_thread(resolve, seed, udp.family)
 
+    # The address alone is no unique id, because two sites can have the same private address.
+    own_id = os.environ.get("PLASMID_ID") or f"{os.urandom(4).hex()}@{name}"
     secrets = os.environ["PLASMID_SECRETS"].split(",")
-    host = plasmid.Host(address, cluster="shop", secrets=secrets, encoding="bytes")
-    gossiper = plasmid.Gossiper(host, address, seeds=[spell(one) for one in seeds])
+    host = plasmid.Host(own_id, cluster="shop", secrets=secrets, encoding="bytes")
+    gossiper = plasmid.Gossiper(host, address, seeds=[spell(one) for one in found])
     loop = asyncio.get_running_loop()
-    transport, link = await loop.create_datagram_endpoint(lambda: Link(gossiper), sock=udp)
+    transport, link = await loop.create_datagram_endpoint(lambda: Link(gossiper, udp), sock=udp)
 
     serving = asyncio.create_task(serve(host, link, path))
     for number in signal.SIGINT, signal.SIGTERM:

@@ -1,19 +1,23 @@
 // A member of a cluster over UDP. It prints writes, failures and departures until a signal comes.
 //
-// Usage: PLASMID_SECRETS=... udp ADDRESS SEED [FILE]
+// Usage: PLASMID_SECRETS=... [PLASMID_ID=...] udp ADDRESS SEED[,SEED...] [FILE]
 //
 // ADDRESS is where the others reach this member, such as 10.0.0.7:9001, [fd00::7]:9001 or db1:9001.
-// SEED is the address of any member. The first one names itself. FILE becomes the key "file".
+// Give all members the same seeds: the addresses of two or three of them.
+// FILE becomes the key "file". Without PLASMID_ID, the member gets a new id at each start.
 
 #define _POSIX_C_SOURCE 200809L
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <plasmid.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -57,7 +61,36 @@ static void spell(const struct sockaddr *address, socklen_t len, char text[ADDRE
   snprintf(text, ADDRESS_SIZE, address->sa_family == AF_INET6 ? "[%s]:%s" : "%s:%s", ip, port);
 }
 
-static void add_seeds(plasmid_gossiper *gossiper, const char *name, int family) {
+// Returns a socket that listens at `name`, and writes the numeric form of `name` to `address`.
+static int open_socket(const char *name, char address[ADDRESS_SIZE]) {
+  struct addrinfo *own = resolve(name, AF_UNSPEC, 0);
+  if (!own) fail("cannot resolve NAME:PORT", name);
+  spell(own->ai_addr, own->ai_addrlen, address);
+  // Debian resolves the machine's own name to 127.0.1.1, which other machines cannot reach.
+  if (strstr(address, "127.0.1.1:") == address && strcmp(name, address) != 0) {
+    ((struct sockaddr_in *)own->ai_addr)->sin_addr.s_addr = htonl(INADDR_ANY);
+  }
+  const int udp = socket(own->ai_family, SOCK_DGRAM, 0);
+  if (udp < 0) fail(address, strerror(errno));
+  if (bind(udp, own->ai_addr, own->ai_addrlen) != 0) fail(address, strerror(errno));
+  if (fcntl(udp, F_SETFL, O_NONBLOCK) != 0) fail(address, strerror(errno));
+  freeaddrinfo(own);
+  return udp;
+}
+
+// The address alone is no unique id, because two sites can have the same private address.
+static const char *choose_id(const char *name) {
+  const char *given = getenv("PLASMID_ID");
+  if (given && *given) return given;
+  char digits[PLASMID_SECRET_CHARS];
+  size_t len;
+  check(NULL, plasmid_new_secret(digits, sizeof digits, &len));  // a portable source of randomness
+  static char id[PLASMID_MAX_ID_BYTES + 1];
+  snprintf(id, sizeof id, "%.8s@%s", digits, name);
+  return id;
+}
+
+static void add_seed(plasmid_gossiper *gossiper, const char *name, int family) {
   struct addrinfo *found = resolve(name, family, 0);
   if (!found) fail("cannot resolve the seed in this member's version of IP", name);
   for (const struct addrinfo *one = found; one; one = one->ai_next) {
@@ -68,6 +101,26 @@ static void add_seeds(plasmid_gossiper *gossiper, const char *name, int family) 
   freeaddrinfo(found);
 }
 
+// Prints at most one line a minute, because a member keeps trying addresses that it cannot reach.
+static void report_unsent(const char *address, const char *reason) {
+  static uint64_t quiet_until;
+  if (now_ms() < quiet_until) return;
+  quiet_until = now_ms() + 60000;
+  fprintf(stderr, "udp: cannot send to %s: %s\n", address, reason);
+}
+
+// A datagram that cannot be sent is like one that is lost, so the member goes on.
+static void send_to(int udp, const char *address, const char *datagram, size_t len) {
+  struct addrinfo *to = resolve(address, AF_UNSPEC, AI_NUMERICHOST);  // a lookup could block
+  if (!to) {
+    report_unsent(address, "the address is not numeric");
+    return;
+  }
+  const ssize_t sent = sendto(udp, datagram, len, 0, to->ai_addr, to->ai_addrlen);
+  if (sent < 0) report_unsent(address, strerror(errno));
+  freeaddrinfo(to);
+}
+
 static void transmit(plasmid_gossiper *gossiper, int udp) {
   for (;;) {
     char datagram[PLASMID_DATAGRAM_BYTES], address[ADDRESS_SIZE];
@@ -76,11 +129,7 @@ static void transmit(plasmid_gossiper *gossiper, int udp) {
                                               sizeof address - 1, &address_len, now_ms()));
     if (len == 0) return;
     address[address_len] = '\0';
-    // Looking up a name could block. A datagram that cannot be sent is like one that is lost.
-    struct addrinfo *to = resolve(address, AF_UNSPEC, AI_NUMERICHOST);
-    if (!to) continue;
-    sendto(udp, datagram, len, 0, to->ai_addr, to->ai_addrlen);
-    freeaddrinfo(to);
+    send_to(udp, address, datagram, len);
   }
 }
 
@@ -160,20 +209,15 @@ static void leave(plasmid_host *host, plasmid_gossiper *gossiper, int udp) {
 int main(int argc, char **argv) {
   const char *secrets = getenv("PLASMID_SECRETS");
   if (argc < 3 || argc > 4 || !secrets || !*secrets) {
-    fail("usage", "PLASMID_SECRETS=... udp ADDRESS SEED [FILE]");
+    fail("usage", "PLASMID_SECRETS=... [PLASMID_ID=...] udp ADDRESS SEED[,SEED...] [FILE]");
   }
   signal(SIGINT, stop);
   signal(SIGTERM, stop);
 
-  struct addrinfo *own = resolve(argv[1], AF_UNSPEC, 0);
-  if (!own) fail("cannot resolve NAME:PORT", argv[1]);
   char address[ADDRESS_SIZE];
-  spell(own->ai_addr, own->ai_addrlen, address);
-  const int udp = socket(own->ai_family, SOCK_DGRAM, 0);
-  if (udp < 0 || bind(udp, own->ai_addr, own->ai_addrlen) || fcntl(udp, F_SETFL, O_NONBLOCK)) {
-    perror(address);
-    return 1;
-  }
+  const int udp = open_socket(argv[1], address);
+  const int family = address[0] == '[' ? AF_INET6 : AF_INET;
+  const char *id = choose_id(argv[1]);
 
   plasmid_config *config;
   plasmid_host *host;
@@ -182,9 +226,11 @@ int main(int argc, char **argv) {
   plasmid_config_new(&config);
   check(config, plasmid_config_set_cluster(config, PLASMID_TEXT("shop")));
   check(config, plasmid_config_set_text(config, PLASMID_TEXT("secrets"), PLASMID_TEXT(secrets)));
-  plasmid_host_new(PLASMID_TEXT(address), config, &host);  // the address is also a unique id
+  plasmid_host_new(PLASMID_TEXT(id), config, &host);
   plasmid_gossiper_new(host, PLASMID_TEXT(address), NULL, &gossiper);
-  add_seeds(gossiper, argv[2], own->ai_family);
+  const char *seed = strtok(argv[2], ",");
+  if (!seed) fail("the list has no seed", argv[2]);
+  for (; seed; seed = strtok(NULL, ",")) add_seed(gossiper, seed, family);
 
   serve(host, gossiper, udp, argc == 4 ? argv[3] : NULL);
   leave(host, gossiper, udp);
@@ -192,6 +238,5 @@ int main(int argc, char **argv) {
   plasmid_gossiper_free(gossiper);
   plasmid_host_free(host);
   plasmid_config_free(config);
-  freeaddrinfo(own);
   return 0;
 }

@@ -1,16 +1,22 @@
 // A member of a cluster over UDP, like examples/udp.py. It prints writes, failures and departures.
-// Usage: java -cp jna.jar Udp.java ADDRESS SEED [FILE]. FILE becomes the key "file".
-// The variable PLASMID_SECRETS has the secret of the cluster.
+//
+// Usage: PLASMID_SECRETS=... [PLASMID_ID=...] java -cp jna.jar Udp.java ADDRESS SEED[,...] [FILE]
+//
+// Give all members the same seeds: the addresses of two or three of them.
+// FILE becomes the key "file". Without PLASMID_ID, the member gets a new id at each start.
 
 import com.sun.jna.*;
 import java.io.IOException;
 import java.net.*;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.*;
+import java.util.UUID;
 
 public final class Udp {
   static final int NOT_FOUND = 1, CHANGE_SET = 1, CHANGE_LEAVE = 4, CHANGE_FAIL = 10;
   static final String LIBRARY = Platform.isLinux() ? "libplasmid.so.0.1" : "plasmid";
   static final NativeLibrary C = NativeLibrary.getInstance(LIBRARY);
+  static long quietUntil;
 
   @Structure.FieldOrder({"kind", "shared", "id", "idLen", "key", "keyLen", "value", "len", "rest"})
   public static final class Change extends Structure {
@@ -49,19 +55,47 @@ public final class Udp {
     return (ip.contains(":") ? "[" + ip + "]" : ip) + ":" + address.getPort();
   }
 
+  static DatagramSocket openSocket(String name) throws IOException {
+    var own = resolve(name);
+    // Debian resolves the machine's own name to 127.0.1.1, which other machines cannot reach.
+    if (spell(own).startsWith("127.0.1.1:") && !name.equals(spell(own))) {
+      return new DatagramSocket(own.getPort());
+    }
+    return new DatagramSocket(own);
+  }
+
+  /** A datagram that cannot be sent is like one that is lost, so the member goes on. */
+  static void sendTo(DatagramSocket udp, String address, byte[] datagram, int len) {
+    try {
+      udp.send(new DatagramPacket(datagram, len, resolve(address)));
+    } catch (IOException | IllegalArgumentException error) {
+      // A member keeps trying addresses that it cannot reach, so print one line a minute.
+      if (System.currentTimeMillis() < quietUntil) return;
+      quietUntil = System.currentTimeMillis() + 60_000;
+      System.err.println("cannot send to " + address + ": " + error);
+    }
+  }
+
   public static void main(String[] args) throws IOException {
     String secrets = System.getenv().getOrDefault("PLASMID_SECRETS", "");
     if (secrets.isEmpty()) throw new IllegalArgumentException("set PLASMID_SECRETS");
-    String own = spell(resolve(args[0])), seed = spell(resolve(args[1]));
-    var udp = new DatagramSocket(resolve(own));
+    String own = spell(resolve(args[0]));
+    var udp = openSocket(args[0]);
+    // The address alone is no unique id, because two sites can have the same private address.
+    String id = System.getenv().getOrDefault("PLASMID_ID", "");
+    if (id.isEmpty()) id = UUID.randomUUID().toString().substring(0, 8) + "@" + args[0];
+    byte[] idBytes = id.getBytes(StandardCharsets.UTF_8);
     Pointer[] config = {null}, host = {null}, changes = {null}, gossiper = {null};
     call("config_new", (Object) config);
     call("config_set_cluster", config[0], "shop", 4L);
     call("config_set_text", config[0], "secrets", 7L, secrets, (long) secrets.length());
-    call("host_new", own, (long) own.length(), config[0], host);
+    call("host_new", idBytes, (long) idBytes.length, config[0], host);
     call("host_changes", host[0], null, changes);
     call("gossiper_new", host[0], own, (long) own.length(), null, gossiper);
-    call("gossiper_add_seed", gossiper[0], seed, (long) seed.length());
+    for (String name : args[1].split(",", -1)) {
+      String seed = spell(resolve(name));
+      call("gossiper_add_seed", gossiper[0], seed, (long) seed.length());
+    }
     call("host_set", host[0], "load", 4L, "17", 2L, null);
     byte[] file = args.length > 2 ? Files.readAllBytes(Path.of(args[2])) : null;
     if (file != null) call("host_set", host[0], "file", 4L, file, (long) file.length, null);
@@ -79,12 +113,11 @@ public final class Udp {
       }
       long now = System.currentTimeMillis();
       call("gossiper_transmit", gossiper[0], data, 1200L, len, to, 255L, toLen, now);
+      if (len[0] > 0) {
+        sendTo(udp, new String(to, 0, (int) toLen[0]), data, (int) len[0]);
+        continue;
+      }
       try {
-        if (len[0] > 0) {
-          var address = resolve(new String(to, 0, (int) toLen[0]));
-          udp.send(new DatagramPacket(data, (int) len[0], address));
-          continue;
-        }
         call("gossiper_timeout", gossiper[0], ms);
         udp.setSoTimeout(Math.max(1, (int) ms[0]));
         var got = new DatagramPacket(data, data.length);
@@ -92,8 +125,8 @@ public final class Udp {
         String sender = spell((InetSocketAddress) got.getSocketAddress());
         call("gossiper_receive", gossiper[0], data, (long) got.getLength(),
             sender, (long) sender.length(), System.currentTimeMillis());
-      } catch (IOException | IllegalArgumentException ignored) {
-        // Nothing has arrived, or a peer has an address that this socket cannot use.
+      } catch (SocketTimeoutException ignored) {
+        // Nothing has arrived.
       }
     }
   }

@@ -9,7 +9,8 @@ import socket
 import subprocess
 import sys
 import sysconfig
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from urllib.request import urlopen
 
@@ -56,24 +57,28 @@ def free_ports() -> list[int]:
         return [a.getsockname()[1], b.getsockname()[1]]
 
 
+def udp_example(prefix: Path, language: str) -> list[object]:
+    """Build the example for UDP in a language, and return its command."""
+    if language == "Python":
+        return [sys.executable, EXAMPLES / "udp.py"]
+    if language == "C":
+        return [build(prefix, (EXAMPLES / "c/udp.c").read_text(), "-lplasmid")]
+    flags = ["-Xlint:all", "-Werror", "-cp", JNA, "-d", str(prefix)]
+    subprocess.run([need("javac"), *flags, EXAMPLES / "embed/Udp.java"], check=True)
+    return ["java", "-cp", f"{JNA}:{prefix}", "Udp"]
+
+
 @pytest.mark.parametrize("language", ["C", "Java"])
-@pytest.mark.parametrize(("name", "ip"), [("127.0.0.1", "127.0.0.1"), ("[0::1]", "[::1]")])
+@pytest.mark.parametrize("name", ["127.0.0.1", "[0::1]"])
 def test_python_exchanges_a_binary_value_over_udp(
-    prefix: Path, monkeypatch: pytest.MonkeyPatch, language: str, name: str, ip: str
+    prefix: Path, monkeypatch: pytest.MonkeyPatch, language: str, name: str
 ) -> None:
     monkeypatch.setenv("PLASMID_SECRETS", plasmid.new_secret())
     ports, file = free_ports(), prefix / "value"
     own, other = (f"{name}:{port}" for port in ports)
     file.write_bytes(VALUE)
-    peer: list[object]
-    if language == "C":
-        peer = [build(prefix, (EXAMPLES / "c/udp.c").read_text(), "-lplasmid"), other, own, file]
-    else:
-        source = EXAMPLES / "embed/Udp.java"
-        flags = ["-Xlint:all", "-Werror", "-cp", JNA, "-d", str(prefix)]
-        subprocess.run([need("javac"), *flags, source], check=True)
-        peer = ["java", "-cp", f"{JNA}:{prefix}", "Udp", other, own, file]
-    expected = {"python": f"{ip}:{ports[1]}: file is ", "peer": f"{ip}:{ports[0]}: file is "}
+    peer = [*udp_example(prefix, language), other, own, file]
+    expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
     with (
         (prefix / "python").open("wb") as ours,
         (prefix / "peer").open("wb") as theirs,
@@ -85,6 +90,90 @@ def test_python_exchanges_a_binary_value_over_udp(
         python.terminate()
         assert python.wait(TIMEOUT) == 0
         wait_until(lambda: f"{ports[0]}: left".encode() in (prefix / "peer").read_bytes())
+
+
+@pytest.fixture
+def debian(prefix: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[object]]:
+    """A machine `db1` at 10.9.0.1 and fd00::1, without routes. Yields a command that enters it."""
+    monkeypatch.setenv("PLASMID_SECRETS", plasmid.new_secret())
+    unshare = [need("unshare"), "--map-root-user", "--net", "--mount"]
+    if subprocess.run([*unshare, need("ip"), "link", "set", "lo", "up"]).returncode != 0:
+        pytest.skip("this test needs network namespaces")
+    (prefix / "hosts").write_text("127.0.0.1 localhost\n127.0.1.1 db1\n")
+    script = """
+        ip link set lo up
+        ip address add 10.9.0.1/32 dev lo
+        ip address add fd00::1/128 dev lo nodad
+        mount --bind hosts /etc/hosts
+        echo ready
+        exec cat
+    """
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with running(*unshare, "sh", "-ec", script, cwd=prefix, **pipes) as holder:
+        assert holder.stdout
+        assert holder.stdout.readline() == b"ready\n"
+        yield [need("nsenter"), "-t", holder.pid, "-U", "-n", "-m", "--preserve-credentials"]
+
+
+@contextmanager
+def logged(log: Path, *command: object) -> Iterator[None]:
+    """Run a program until the block ends. Its output goes to `log`, and its errors beside that."""
+    with (
+        log.open("wb") as output,
+        log.with_suffix(".err").open("wb") as errors,
+        running(*command, stdout=output, stderr=errors),
+    ):
+        yield
+
+
+@pytest.mark.parametrize("language", ["C", "Java", "Python"])
+def test_udp_members_at_one_address_differ_unless_they_are_given_an_id(
+    prefix: Path, debian: list[object], language: str
+) -> None:
+    member = [*udp_example(prefix, language), "10.9.0.1:9002", "10.9.0.1:9001"]
+    seed = [*udp_example(prefix, "Python"), "10.9.0.1:9001", "10.9.0.1:9001"]
+    log = prefix / "member"
+    ids: list[str] = []
+    own_write = re.compile(r"(\S*:9002|dépôt): load is 17")
+
+    def new_ids() -> set[str]:
+        return set(own_write.findall(log.read_text())) - set(ids)
+
+    with logged(prefix / "seed", *debian, *seed):
+        for given in "", "", "dépôt":
+            with logged(log, *debian, "env", "LC_ALL=C.UTF-8", f"PLASMID_ID={given}", *member):
+                wait_until(lambda: bool(new_ids()))
+                ids += new_ids()
+    assert ids[2:] == ["dépôt"]
+
+
+@pytest.mark.parametrize("language", ["C", "Java", "Python"])
+def test_a_udp_member_tries_all_seeds_and_reports_one_error_of_sending(
+    prefix: Path, debian: list[object], language: str
+) -> None:
+    seeds = "[fd00:0::2]:9001,[fd00:0::3]:9001,[fd00::1]:9001"
+    member = [*udp_example(prefix, language), "[fd00::1]:9002", seeds]
+    seed = [*udp_example(prefix, "Python"), "[fd00::1]:9001", "[fd00::1]:9001"]
+    with logged(prefix / "seed", *debian, *seed), logged(prefix / "member", *debian, *member):
+        wait_until(lambda: "9001: load is 17" in (prefix / "member").read_text())
+    [error] = re.findall("cannot send to (.*)", (prefix / "member.err").read_text())
+    assert re.match(r"\[fd00::[23]\]:9001: .*unreachable", error)
+
+
+@pytest.mark.parametrize("language", ["C", "Java", "Python"])
+def test_a_udp_member_listens_on_all_interfaces_only_for_the_name_of_its_machine(
+    prefix: Path, debian: list[object], language: str
+) -> None:
+    program = [*debian, *udp_example(prefix, language)]
+    peer = [*debian, *udp_example(prefix, "Python"), "10.9.0.1:9002", "10.9.0.1:9001"]
+    with logged(prefix / "first", *program, "db1:9001", "db1:9001"), logged(prefix / "peer", *peer):
+        wait_until(lambda: "9001: load is 17" in (prefix / "peer").read_text())
+        for name in "localhost:9003", "127.0.1.1:9003":
+            with logged(prefix / "local", *program, name, "db1:9001"):
+                wait_until(lambda: "load is 17" in (prefix / "local").read_text())
+                # This fails if the member holds the port on all interfaces.
+                bind = "import socket as s; s.socket(type=s.SOCK_DGRAM).bind(('10.9.0.1', 9003))"
+                subprocess.run([*map(str, debian), sys.executable, "-c", bind], check=True)
 
 
 def flag() -> bytes | None:

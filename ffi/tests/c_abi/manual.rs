@@ -150,8 +150,8 @@ fn free_ports<const N: usize>() -> [String; N] {
     sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string())
 }
 
-/// Starts an example at each address. Each gets the address of the next one, and must print the
-/// `line` about the address of the one before it.
+/// Starts an example at each address, which is also its id. Each gets the address of the next one,
+/// and must print the `line` about the address of the one before it.
 fn start_ring<const N: usize>(
     source: &str,
     addresses: &[String; N],
@@ -160,7 +160,8 @@ fn start_ring<const N: usize>(
     let program = example(source, &[]);
     let hosts: [Member; N] = std::array::from_fn(|at| {
         let arguments = [&addresses[at], &addresses[(at + 1) % N]];
-        Member::start(Command::new(&program).args(arguments).env("PLASMID_SECRETS", SECRET))
+        let variables = [("PLASMID_SECRETS", SECRET), ("PLASMID_ID", addresses[at].as_str())];
+        Member::start(Command::new(&program).args(arguments).envs(variables))
     });
     for (at, address) in addresses.iter().enumerate() {
         hosts[(at + 1) % N].expect(&line(address));
