@@ -2,8 +2,13 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`] | who is alive, from answers and gossiped [cards](card) |
+//! | [`members`], [`member`] | who has a gossiper, by the gossiped [cards](card), and who can be called |
+//! | [`detector`] | who is alive, from answers and cards |
+//! | [`own_card`] | which doubts and relays this host publishes |
+//! | [`cardless`] | whether a member without a card may have a gossiper |
 //! | [`route`] | at which address to call a member, and whether its link has room |
+//! | [`relays`] | who watches a member that some others cannot call |
+//! | [`partners`] | which members get a call or a push |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`clock`], [`schedule`] | how much time has passed, and when an interval starts |
 //! | [`calls`] | when to repeat a call |
@@ -29,6 +34,7 @@
 mod arrival;
 mod calls;
 pub(crate) mod card;
+mod cardless;
 mod catch_up;
 mod clock;
 mod company;
@@ -36,13 +42,18 @@ mod compose;
 pub(crate) mod config;
 pub(crate) mod confirmation;
 mod congestion;
+mod detector;
+mod member;
 mod members;
 mod outlet;
+mod own_card;
 mod pages;
+mod partners;
 mod problem;
 mod pulls;
 mod pushes;
 mod readiness;
+mod relays;
 mod replies;
 pub(crate) mod report;
 mod route;
@@ -61,11 +72,13 @@ use fastrand::Rng;
 use crate::data::Data;
 use crate::error::Error;
 use crate::gossiper::arrival::Arrival;
-use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
+use crate::gossiper::calls::{Attempt, Call, Callee, Calls, Purpose};
 use crate::gossiper::catch_up::{CatchUp, Path};
 use crate::gossiper::clock::{Clock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, Next, farewell_ticket};
+use crate::gossiper::detector::Detector;
+use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::problem::Problem;
@@ -132,6 +145,7 @@ pub struct Gossiper {
     pace: Pace,
     rng: Rng,
     members: Members,
+    detector: Detector,
     seeds: Seeds,
     calls: Calls,
     catch_up: CatchUp,
@@ -179,7 +193,8 @@ impl Gossiper {
                 host.data.state.rng.u64(..) ^ short_id(host.view().env.nonce, host.id()),
             ),
             pushes: Pushes::new(&mut host.data),
-            members: Members::new(host, config.address, pace),
+            members: Members::new(host.view(), pace),
+            detector: Detector::new(host, config.address, &pace),
             seeds,
             calls: Calls::new(pace),
             catch_up: CatchUp::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
@@ -272,7 +287,7 @@ impl Gossiper {
     /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
     /// `bytes_in`. Later versions can add names.
     pub fn counters(&self, host: &Host) -> Vec<(&'static str, u64)> {
-        report::counters(host, &self.traffic, self.seeds.silent().count())
+        report::counters(host, &self.traffic, self.seeds.failing(&self.pace, self.now).count())
     }
 
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
@@ -282,7 +297,7 @@ impl Gossiper {
     /// waits for its failed members and its silent seeds, because it may itself be cut off. If it
     /// has left, it waits for its stopped members too.
     pub fn has_left(&self, host: &Host) -> bool {
-        let is_last = self.members.is_alone(host)
+        let is_last = self.is_alone(host)
             && (host.has_stopped || !self.is_searching(host))
             && !company::must_await_absent(host, &self.members, &self.seeds);
         !stays(host)
@@ -295,8 +310,13 @@ impl Gossiper {
     pub(crate) fn is_in_last_moments(&self, host: &Host) -> bool {
         match self.stopped_at {
             Some(at) => self.now < at + 2 * self.pace.interval_ms.max(1000),
-            None => self.members.live_count() > 0 || !self.has_left(host),
+            None => !self.members.live().is_empty() || !self.has_left(host),
         }
+    }
+
+    /// Whether the host has no live member, and no card that it has yet to read.
+    fn is_alone(&self, host: &Host) -> bool {
+        self.members.live().is_empty() && self.detector.due(host).is_none()
     }
 
     /// Whether the host may still discover members through its seed addresses.
@@ -306,7 +326,7 @@ impl Gossiper {
         self.calls.is_searching()
             || self.catch_up.is_pulling()
             || !self.seeds.are_tried()
-            || self.members.live_count() == 0 && heard.any(may_join)
+            || self.members.live().is_empty() && heard.any(may_join)
     }
 
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
@@ -315,7 +335,7 @@ impl Gossiper {
         if !self.confirmations.take_turn(ticket, self.pace.retry_ms(), self.now) {
             return;
         }
-        for callee in self.members.pick(&mut self.rng, count, is_open) {
+        for callee in partners::pick(&self.members, &mut self.rng, count, is_open) {
             if let Some(member) = callee.member
                 && !self.catch_up.is_confirming(member)
             {
@@ -399,6 +419,9 @@ impl Gossiper {
             // A short answer would leave no room for a reply, such as an objection to its value.
             terms.budget = terms.full_budget;
         }
+        if self.readiness.is_founder() && arrival.is_from_older_cluster(host.view()) {
+            Problem::OlderCluster(arrival.source).report(host);
+        }
         terms.stage = self.readiness.stage();
         terms.accepts_channels = stays(host);
         let (mut answer, _) = steps::take(host, &mut self.members, message, &terms, self.now);
@@ -440,8 +463,8 @@ impl Gossiper {
     }
 
     fn replier(&mut self) -> Replier<'_> {
-        let Gossiper { pace, rng, members, calls, outlet, now, .. } = self;
-        Replier { pace: *pace, rng, members, calls, outlet, now: *now }
+        let Gossiper { pace, rng, members, detector, calls, outlet, now, .. } = self;
+        Replier { pace: *pace, rng, members, detector, calls, outlet, now: *now }
     }
 
     /// The called address leads to this host itself, or to another process with its id.
@@ -459,6 +482,9 @@ impl Gossiper {
         let has_gossiper = Extensions::call(message).is_some();
         if message.kind != Kind::Ack && (arrival.call.is_some() || has_gossiper) {
             self.readiness.on_peer(Extensions::stage(message), self.now);
+        }
+        if message.kind != Kind::Ack && !has_gossiper {
+            self.detector.on_plain_round(message.sender.short);
         }
         let Some(call) = &arrival.call else { return };
         self.catch_up.on_answer(message.sender, call.callee.trip_ms, self.now);
@@ -498,14 +524,15 @@ impl Gossiper {
     fn on_answer(&mut self, host: &mut Host, call: &Call, peer: ShortId) {
         let address = &call.callee.address;
         self.seeds.on_answer(address, peer, self.now);
-        if self.members.on_answer(host, peer, &call.callee, self.now) {
+        if self.detector.on_answer(host, &mut self.members, peer, &call.callee, self.now) {
             self.calls.redirect(peer, address);
         }
         if call.loses_all_rounds() {
             Problem::OnlySmallDatagrams(address).report(host);
         }
-        // A stranger was pinged because it has updates, and may now get more than a ping.
-        if call.purpose == Purpose::Challenge && call.callee.member.is_none() {
+        // A stranger was pinged because it may have updates, and may now get more than a ping.
+        let is_single_ping = matches!(call.purpose, Purpose::Challenge | Purpose::Knock);
+        if is_single_ping && call.callee.member.is_none() {
             self.call(call.callee.clone(), Purpose::Pull);
         }
     }
@@ -579,8 +606,14 @@ impl Gossiper {
         }
         self.start_waiting_pull();
         if is_round_due {
+            if !self.calls.is_searching() && !self.catch_up.is_pulling() {
+                self.detector.meet_cardless(host.view(), &mut self.members, self.now);
+            }
             self.start_rounds(host);
-            self.members.check_own_card(host);
+            self.detector.check_own_card(host);
+            if self.members.live().is_empty() && self.members.has_any(Health::Failed) {
+                Problem::Alone.report(host);
+            }
         }
         self.say_farewell(host);
         host.is_searching = host.is_searching && self.is_searching(host);
@@ -599,7 +632,7 @@ impl Gossiper {
         let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
         let channels = self.catch_up.due(self.now + self.outlet.channel_wait_ms());
         let asking = Some(self.confirmations.due());
-        let later = [self.members.due(host), self.pushes.due(&host.data), asking];
+        let later = [self.detector.due(host), self.pushes.due(&host.data), asking];
         let later = later.into_iter().flatten().filter(|at| *at > self.now);
         later.chain(calls).chain(channels).fold(self.schedule.due(), u64::min)
     }
@@ -608,23 +641,24 @@ impl Gossiper {
     fn judge_members(&mut self, host: &mut Host, is_round_due: bool) {
         let now = self.now;
         let silent = self.calls.take_silent(now);
-        let mut doubted = self.members.follow(host, now, is_round_due || !silent.is_empty());
+        let is_thorough = is_round_due || !silent.is_empty();
+        let mut doubted = self.detector.follow(host, &mut self.members, is_thorough, now);
         for call in silent {
-            if let Some(callee) = self.members.on_silence(host, &call) {
-                doubted.push((callee, Purpose::Check));
-            }
+            doubted.extend(self.detector.on_silence(host, &mut self.members, &call, now));
+            self.seeds.on_silence(&call.callee.address, call.started);
             // Warn of a seed after its first call, and again for as long as the host is alone.
             let is_first = call.purpose == Purpose::Seed;
-            if (is_first || self.members.live_count() == 0)
-                && self.seeds.silent().any(|seed| seed == call.callee.address)
+            let is_alone = self.members.live().is_empty() && call.purpose != Purpose::Knock;
+            if (is_first || is_alone)
+                && self.seeds.failing(&self.pace, now).any(|seed| seed == call.callee.address)
             {
                 Problem::SilentSeed(&call.callee.address).report(host);
             }
         }
         self.confirmations.retain(|member| self.calls.is_confirming(member));
-        self.calls.retain_checks(|short, since| self.members.is_doubted_since(short, since));
+        self.calls.retain(|call| detector::is_needed(&self.members, call));
         doubted.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
-        self.members.publish(host);
+        self.detector.publish(host);
     }
 
     /// Asks members to confirm the final state of a host that has left or stopped.
@@ -653,31 +687,26 @@ impl Gossiper {
         }
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
-        let has_maps = || self.members.have_arrived(host.view());
-        self.readiness.update(has_searched, has_maps, self.members.is_alone(host), self.now);
+        let has_maps = |time| self.members.have_arrived(host.view(), time);
+        self.readiness.update(has_searched, has_maps, self.is_alone(host), self.now);
     }
 
-    /// Starts the rounds of one interval. They also test whether the called members are alive.
+    /// Starts the calls of one interval.
     fn start_rounds(&mut self, host: &mut Host) {
         let has_searched = self.readiness.stage() == Stage::Searched;
-        let has_found_nobody = has_searched && self.members.live_count() == 0;
+        let has_found_nobody = has_searched && self.members.live().is_empty();
         self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
-        let own = host.view().own_short();
         let interval = self.clock.interval();
-        let mut callees = Vec::from_iter(self.members.for_interval(own, interval));
-        // Some calls are unanswered, so the chosen member may be down too. Call two more.
-        if self.calls.has_overdue() {
-            callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
-        }
-        for callee in callees {
+        let mut turn = Turn { interval, is_looking: false, has_overdue: self.calls.has_overdue() };
+        for (callee, mut purpose) in
+            self.schedule.insiders(&turn, &self.members, &mut self.rng, self.now)
+        {
             let Some(member) = callee.member else { continue };
             self.members.check_address(host, member);
-            // A round would fetch what a pull is bringing.
-            let has_room = self.calls.has_room(self.now)
-                && !self.catch_up.is_long_busy_with(member, self.now)
-                && self.pulls().admit(Some(member), callee.trip_ms)
-                && self.members.spend(member, self.pace.budget, self.now);
-            self.call(callee, if has_room { Purpose::Round } else { Purpose::Ping });
+            if purpose == Purpose::Round && !self.reserve_round(member, callee.trip_ms) {
+                purpose = Purpose::Ping;
+            }
+            self.call(callee, purpose);
         }
         // Only a call can show that the peer of a stalled channel has failed.
         for peer in self.catch_up.stalled_peers(self.now) {
@@ -685,12 +714,20 @@ impl Gossiper {
                 self.call(callee, Purpose::Ping);
             }
         }
-        let is_looking = has_searched && self.calls.has_room(self.now);
-        let turn = Turn { own, interval, is_looking };
+        turn.is_looking = has_searched && self.calls.has_room(self.now);
         let Gossiper { schedule, members, seeds, rng, now, .. } = self;
-        for callee in schedule.outsiders(&turn, members, seeds, rng, *now) {
-            self.call(callee, Purpose::Once);
+        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
+            self.call(callee, purpose);
         }
+    }
+
+    /// Returns whether both links have room for a round with a member, and takes that room.
+    fn reserve_round(&mut self, member: ShortId, trip_ms: u64) -> bool {
+        // A round would fetch what a pull is bringing.
+        self.calls.has_room(self.now)
+            && !self.catch_up.is_long_busy_with(member, self.now)
+            && self.pulls().admit(Some(member), trip_ms)
+            && self.members.spend(member, self.pace.budget, self.now)
     }
 
     fn push(&mut self, data: &mut Data) {
@@ -718,30 +755,46 @@ impl Gossiper {
             terms.accepts_channels = stays(host);
             terms.stream.is_pull = attempt.purpose != Purpose::Confirm
                 && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
+            let is_hopeless = attempt.purpose == Purpose::Check
+                && attempt.callee.member.is_some_and(|it| self.members.is_left_to_others(it));
             let datagram = if attempt.purpose == Purpose::Confirm
                 && let Some(member) = attempt.callee.member
                 && let Some(page) = self.confirmations.prepare(member, host.view(), terms.budget)
             {
                 compose::page(&mut host.data, &terms, page)
-            } else if attempt.is_round {
+            } else if attempt.is_round && !is_hopeless {
                 host.build_syn(&terms)
             } else {
                 compose::signal(&mut host.data, &terms, attempt.section)
             };
             self.outlet.add(&attempt.callee.address, datagram);
-            if let Some((probe, seed)) = attempt.probe {
-                let is_undoubted = |short| self.members.undoubted(short).is_some();
-                for witness in self.members.pick(&mut Rng::with_seed(seed), 1, is_undoubted) {
-                    self.outlet
-                        .add(&witness.address, compose::signal(&mut host.data, &terms, probe));
-                }
+            self.follow_attempt(host, &attempt, &terms);
+        }
+    }
+
+    /// Tells other members of a call that is still without an answer.
+    fn follow_attempt(&mut self, host: &mut Host, attempt: &Attempt, terms: &Terms) {
+        let Some(member) = attempt.callee.member else { return };
+        let needs_witness = attempt.purpose.is_for_suspect()
+            || detector::needs_witness(&self.members, member, self.now);
+        if needs_witness && let Some(probe) = &attempt.probe {
+            let witnesses =
+                partners::witnesses(&self.members, &mut Rng::with_seed(probe.seed), member);
+            if let Some(turn) = probe.turn.checked_rem(witnesses.len()) {
+                let datagram = compose::signal(&mut host.data, terms, probe.section);
+                self.outlet.add(&witnesses[turn].address, datagram);
             }
-            // If a member is slow to answer, ping some others too. Members often fail together, and
-            // the rounds alone would take long to reach them all.
-            if let Some(short) = attempt.overdue {
-                for callee in self.members.on_overdue(short, self.now) {
-                    self.call(callee, Purpose::Ping);
-                }
+        }
+        if attempt.purpose == Purpose::Check {
+            self.detector.on_check(&mut self.members, member);
+            self.detector.publish(host);
+        }
+        // If a member is slow to answer, ping some others too. Members often fail together, and
+        // the rounds alone would take long to reach them all.
+        if attempt.is_overdue {
+            for callee in partners::on_overdue(&mut self.members, member, attempt.started, self.now)
+            {
+                self.call(callee, Purpose::Ping);
             }
         }
     }

@@ -6,6 +6,7 @@ mod failures;
 mod leaving;
 mod membership;
 mod readiness;
+mod rest;
 mod search;
 mod strangers;
 mod traffic;

@@ -4,6 +4,7 @@ use crate::gossiper::calls::{Call, Purpose};
 use crate::gossiper::catch_up::{Answerer, Path};
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
+use crate::state::view::View;
 use crate::wire::call::Stage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -29,6 +30,17 @@ impl Arrival<'_> {
     /// Whether the message answers a call to its source. Any other source can be forged.
     pub(super) fn has_proven_source(&self) -> bool {
         self.call.as_ref().is_some_and(|call| call.callee.address == self.source)
+    }
+
+    /// Whether the sender is a ready gossiper that has started before this host, and is unknown.
+    /// Call this before the message is applied.
+    pub(super) fn is_from_older_cluster(&self, view: &View) -> bool {
+        let message = &self.message;
+        message.kind != Kind::Ack
+            && Extensions::call(message).is_some()
+            && Extensions::stage(message) == Stage::Ready
+            && message.sender.generation < view.generation()
+            && view.copies.at(message.sender.short).is_none()
     }
 
     /// Whether the rest of a message is probably new. That of a regular round is often just what

@@ -27,8 +27,8 @@ const OVERDUE: u32 = 6;
 /// A call gives up after this many lost rounds. At 30 % loss, one call in a million does so.
 const MAX_LOST_ROUNDS: u32 = 20;
 
-/// The number of *witnesses*: other members that are asked in turn to ping a suspected member.
-const WITNESSES: u32 = 3;
+/// An ordinary call may ask witnesses after this many attempts.
+const ATTEMPTS_WITHOUT_WITNESS: u32 = 2;
 
 /// The limit on open calls, for each purpose that peers or the program can cause at will.
 const MAX_OPTIONAL_CALLS: usize = 64;
@@ -51,7 +51,7 @@ impl Callee {
     }
 
     /// The time for which a call waits for its answer.
-    const fn patience_ms(&self) -> u64 {
+    pub(super) const fn patience_ms(&self) -> u64 {
         self.timeout_ms / 2
     }
 }
@@ -70,11 +70,17 @@ pub(super) enum Purpose {
     Once,
     /// Asks only for a sign of life.
     Ping,
+    /// Asks for a sign of life on behalf of a member that cannot reach the callee.
+    Witness,
     /// A ping that is not repeated, to the source of a datagram. That source can be forged.
     Challenge,
+    /// A ping that is not repeated, to an address that is likely to stay silent.
+    Knock,
     /// The last call to a suspected member before it counts as failed. It starts late, because
     /// most members refute the suspicion by themselves.
     Check,
+    /// Pings, also through other members, to a member that is not known to be alive.
+    Recall,
 }
 
 impl Purpose {
@@ -82,14 +88,20 @@ impl Purpose {
     /// because a host without a gossiper answers no ping.
     const fn rounds(self) -> u32 {
         match self {
-            Purpose::Ping | Purpose::Challenge => 0,
+            Purpose::Ping | Purpose::Witness | Purpose::Recall => 0,
+            Purpose::Challenge | Purpose::Knock => 0,
             Purpose::Once | Purpose::Check | Purpose::Round => 1,
             Purpose::Confirm | Purpose::Pull | Purpose::Seed => u32::MAX,
         }
     }
 
     const fn is_repeated(self) -> bool {
-        !matches!(self, Purpose::Once | Purpose::Challenge)
+        !matches!(self, Purpose::Once | Purpose::Challenge | Purpose::Knock)
+    }
+
+    /// Whether the callee is not known to be alive.
+    pub(super) const fn is_for_suspect(self) -> bool {
+        matches!(self, Purpose::Check | Purpose::Recall)
     }
 }
 
@@ -133,13 +145,23 @@ impl Call {
 pub(super) struct Attempt {
     pub(super) callee: Callee,
     pub(super) purpose: Purpose,
+    /// The start of the call.
+    pub(super) started: u64,
     pub(super) section: CallSection,
     /// Whether it is a Syn, and not a ping.
     pub(super) is_round: bool,
-    /// The member, if it has just become overdue.
-    pub(super) overdue: Option<ShortId>,
-    /// For a `Check`: the request to ping the member, and a random seed that picks the witness.
-    pub(super) probe: Option<(CallSection, u64)>,
+    /// Whether the callee has just become overdue.
+    pub(super) is_overdue: bool,
+    pub(super) probe: Option<Probe>,
+}
+
+/// A request to a witness that it ping the member of a call.
+pub(super) struct Probe {
+    pub(super) section: CallSection,
+    /// The random seed that picks the witnesses of this call.
+    pub(super) seed: u64,
+    /// The witnesses take turns.
+    pub(super) turn: usize,
 }
 
 #[derive(Debug)]
@@ -171,7 +193,7 @@ impl Calls {
         let is_late = |it: &Call| {
             it.callee.member == member && it.callee.address == *address && it.attempts > 2
         };
-        let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
+        let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping | Purpose::Witness);
         // A round would fetch the same updates as a pull from that peer.
         let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling();
         if can_wait && self.open.iter().any(is_late)
@@ -188,7 +210,7 @@ impl Calls {
             Purpose::Check => {
                 (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
-            Purpose::Challenge => (now, now + self.pace.interval_ms / 2),
+            Purpose::Challenge | Purpose::Knock => (now, now + self.pace.interval_ms / 2),
             Purpose::Pull => (free_at, free_at + patience),
             _ => (now, now + patience),
         };
@@ -246,7 +268,7 @@ impl Calls {
         let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
             .max(1 + self.congestion.trip_ms(call.callee.trip_ms));
         call.due = match call.purpose {
-            Purpose::Once | Purpose::Challenge => call.deadline.max(now + 1),
+            purpose if !purpose.is_repeated() => call.deadline.max(now + 1),
             _ if is_round || may_be_queued => {
                 now + (retry_ms << (call.attempts - 1).min(16))
                     .min(ping_ms.max(4 * retry_ms))
@@ -262,20 +284,21 @@ impl Calls {
         let mut attempt = Attempt {
             callee: call.callee.clone(),
             purpose: call.purpose,
+            started: call.started,
             section: CallSection::Ask { token },
             is_round,
             probe: None,
-            overdue: None,
+            is_overdue: !call.purpose.is_for_suspect() && call.attempts == OVERDUE,
         };
-        if call.purpose != Purpose::Check && call.attempts == OVERDUE {
-            attempt.overdue = call.callee.member;
-        }
-        if call.purpose == Purpose::Check
-            && !is_round
-            && let Some(member) = call.callee.member
-        {
-            let seed = call.token ^ u64::from(call.attempts % WITNESSES);
-            attempt.probe = Some((CallSection::Probe { token, member }, seed));
+        let may_ask_witness = match call.purpose {
+            Purpose::Check | Purpose::Recall => !is_round,
+            Purpose::Witness => false,
+            _ => call.attempts > ATTEMPTS_WITHOUT_WITNESS,
+        };
+        if may_ask_witness && let Some(member) = call.callee.member {
+            let section = CallSection::Probe { token, member };
+            let turn = call.attempts as usize;
+            attempt.probe = Some(Probe { section, seed: call.token, turn });
         }
         Some(attempt)
     }
@@ -329,12 +352,15 @@ impl Calls {
         Some(&self.open.iter().find(|call| call.age_of(token, now).is_some())?.callee)
     }
 
-    /// Returns the suspected member, if it has answered the witness since its `Check` began.
+    /// Returns the member of the call, if its last answer to a witness is fresh enough. Except
+    /// for a `Recall`, that answer must be later than the start of the call.
     pub(super) fn on_witness(&self, token: u64, age_ms: u64, now: u64) -> Option<ShortId> {
-        let is_it =
-            |call: &&Call| call.purpose == Purpose::Check && call.age_of(token, now).is_some();
-        let call = self.open.iter().find(is_it)?;
-        if age_ms < token.wrapping_sub(call.token) { call.callee.member } else { None }
+        let call = self.open.iter().find(|call| call.age_of(token, now).is_some())?;
+        let is_fresh = match call.purpose {
+            Purpose::Recall => age_ms <= call.callee.timeout_ms,
+            _ => age_ms < token.wrapping_sub(call.token),
+        };
+        if is_fresh { call.callee.member } else { None }
     }
 
     /// Ends a call whose address has turned out to lead to this host itself. Returns the address.
@@ -366,12 +392,9 @@ impl Calls {
         self.open.retain(|call| call.purpose != Purpose::Seed || call.callee.address != address);
     }
 
-    /// Ends the checks that `is_needed` refuses. It gets the member and the start of the check.
-    pub(super) fn retain_checks(&mut self, is_needed: impl Fn(ShortId, u64) -> bool) {
-        self.open.retain(|call| {
-            call.purpose != Purpose::Check
-                || call.callee.member.is_some_and(|it| is_needed(it, call.started))
-        });
+    /// Ends the calls that `is_needed` refuses.
+    pub(super) fn retain(&mut self, is_needed: impl Fn(&Call) -> bool) {
+        self.open.retain(is_needed);
     }
 
     pub(super) fn is_confirming(&self, member: ShortId) -> bool {

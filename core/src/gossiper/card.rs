@@ -1,9 +1,12 @@
 //! The *card* of a member that has a gossiper: a short text that is gossiped with the member's map.
-//! It has the member's address, and a *doubt* for each other member that has not answered it.
+//! It has the member's address, a *doubt* for each other member that has not answered it, and what
+//! [`relays`](super::relays) need.
 //!
 //! ```text
 //! gossiper <address in hexadecimal> <failure timeout in milliseconds> <bytes per second>?
 //! doubts <tag in hexadecimal> ...
+//! relays <short id in hexadecimal> ...
+//! misses <tag in hexadecimal>
 //! stopped
 //! ```
 
@@ -18,10 +21,11 @@ use crate::maps::copy::Replica;
 use crate::state::view::View;
 use crate::wire::entry::Body;
 use crate::wire::message::Message;
-use crate::wire::short::keyed_hash;
+use crate::wire::short::{ShortId, keyed_hash};
 
-/// This many doubts fit on a card beside the longest address.
+/// This many doubts and relays fit on a card beside the longest address.
 pub(super) const MAX_DOUBTS: usize = 200;
+pub(super) const MAX_RELAYS: usize = 4;
 
 /// A hash of a doubted member's id, generation and version. Any write by that member changes its
 /// tag, and so refutes the doubt.
@@ -33,6 +37,11 @@ pub(super) fn tag_of(copy: &Replica) -> Tag {
 
 pub(super) fn card_of(view: &View, copy: &Replica) -> Option<Card> {
     Card::parse(copy.log.card(&view.copies.hasher)?)
+}
+
+/// Whether the host lacks a known part of a map. The card can be in that part.
+pub(super) const fn is_arriving(copy: &Replica) -> bool {
+    copy.max_version < copy.horizon
 }
 
 /// Lets the host's card say that it has stopped, if the card is that of a gossiper.
@@ -64,6 +73,10 @@ pub(super) struct Card {
     pub(super) bytes_per_second: u64,
     /// The members that have not answered the owner of the card, oldest first.
     pub(super) doubts: Vec<Tag>,
+    /// The members that watch the owner of the card for those that cannot call it, oldest first.
+    pub(super) relays: Vec<ShortId>,
+    /// The [`miss_tag`](Card::miss_tag) of a live member that the owner of the card cannot call.
+    pub(super) misses: Option<Tag>,
     /// Whether the member's host was closed. It has a file, so it may return.
     pub(super) is_stopped: bool,
 }
@@ -81,10 +94,20 @@ impl Card {
         check_address(&address).ok()?;
         let timeout_ms = head.next()?.parse::<u64>().ok()?.min(MAX_TIMEOUT_MS);
         let bytes_per_second = head.next().and_then(|word| word.parse().ok()).unwrap_or(0);
-        let doubts = words("doubts ").into_iter().flatten().take(MAX_DOUBTS);
-        let doubts = doubts.filter_map(|tag| Tag::from_str_radix(tag, 16).ok()).collect();
+        let numbers = |start| {
+            let words = words(start).into_iter().flatten();
+            words.filter_map(|word| u64::from_str_radix(word, 16).ok())
+        };
+        let doubts = numbers("doubts ").take(MAX_DOUBTS).collect();
+        let relays = numbers("relays ").take(MAX_RELAYS).collect();
+        let misses = numbers("misses ").next();
         let is_stopped = text.lines().any(|line| line == "stopped");
-        Some(Card { address, timeout_ms, bytes_per_second, doubts, is_stopped })
+        Some(Card { address, timeout_ms, bytes_per_second, doubts, relays, misses, is_stopped })
+    }
+
+    /// A hash of the card's owner and its relays. So any other choice of relays answers a miss.
+    pub(super) fn miss_tag(&self, owner: ShortId) -> Tag {
+        self.relays.iter().fold(owner, |tag, relay| keyed_hash(tag, *relay, b""))
     }
 }
 
@@ -99,11 +122,18 @@ impl fmt::Display for Card {
         if self.is_stopped {
             return writeln!(f, "stopped");
         }
-        if self.doubts.is_empty() {
-            return Ok(());
-        }
-        f.write_str("doubts")?;
-        self.doubts.iter().try_for_each(|tag| write!(f, " {tag:x}"))?;
-        writeln!(f)
+        write_line(f, "doubts", &self.doubts)?;
+        write_line(f, "relays", &self.relays)?;
+        write_line(f, "misses", self.misses.as_slice())
     }
+}
+
+/// Writes nothing if there are no numbers.
+fn write_line(f: &mut fmt::Formatter<'_>, name: &str, numbers: &[u64]) -> fmt::Result {
+    if numbers.is_empty() {
+        return Ok(());
+    }
+    f.write_str(name)?;
+    numbers.iter().try_for_each(|number| write!(f, " {number:x}"))?;
+    writeln!(f)
 }

@@ -1,6 +1,7 @@
 //! Decides whether a host without a live member may still get one. Until it knows that it is alone,
 //! it can neither leave nor end a wait for all members.
 
+use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
 use crate::gossiper::seeds::Seeds;
 use crate::gossiper::steps::stays;
@@ -27,8 +28,8 @@ pub(super) fn may_become_member(host: &Host, peer: ShortId, is_ready: bool) -> b
 /// Whether a host that is going must wait for its absent members and its silent seeds. It may
 /// itself be cut off, and its shared keys, totals or messages would then be lost.
 pub(super) fn must_await_absent(host: &Host, members: &Members, seeds: &Seeds) -> bool {
-    let may_get_a_peer = members.has_failed_ones()
-        || members.has_stopped_ones() && !host.has_stopped
-        || seeds.silent().next().is_some();
+    let may_get_a_peer = members.has_any(Health::Failed)
+        || members.has_any(Health::Stopped) && !host.has_stopped
+        || seeds.has_unknown();
     may_get_a_peer && (host.unexpired_write_count() > 0 || host.has_unacked_messages())
 }

@@ -1,33 +1,25 @@
-//! The members that have a gossiper: their addresses, and who is alive. Suspicion works as in SWIM.
-//! Each member publishes its address and its doubts on its *card*, a text gossiped with its map.
-//!
-//! 1. A host that calls a member in vain for half of its failure timeout publishes a *doubt*.
-//! 2. The member refutes that with any newer version of its map.
-//! 3. Each host that sees the doubt *checks* the member for the other half, also via other members.
-//! 4. The member has failed if there is neither an answer nor a newer version. Either revives it.
+//! The members that have a gossiper, as their *cards* describe them, and which ones a host can call.
+//! A card is a text that is gossiped with a member's map.
 
 use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::mem;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Call, Callee, Purpose};
-use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, card_of, tag_of};
+use crate::gossiper::calls::Callee;
+use crate::gossiper::card::{Card, card_of, is_arriving, tag_of};
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
+use crate::gossiper::member::{Health, Member, mark};
 use crate::gossiper::problem::Problem;
+use crate::gossiper::relays::Neighbours;
 use crate::gossiper::route::Route;
 use crate::ground::membership::{MemberState, Status};
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::random;
 use crate::state::view::View;
-use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::short::{ShortId, keyed_hash};
-
-/// The number of further members that a host pings when one is *overdue*: slow to answer a call.
-const SPREAD: usize = 8;
+use crate::wire::short::ShortId;
 
 const MAX_EVICTED: usize = 16;
 
@@ -35,216 +27,121 @@ const MAX_EVICTED: usize = 16;
 /// its address may belong to another program.
 const EVICTED_TIMEOUTS: u64 = 360;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Health {
-    Alive,
-    Doubted,
-    /// The member was doubted, but has since shown a sign of life without writing a new version.
-    Cleared,
-    Failed,
-    Stopped,
-}
-
-impl Health {
-    const fn is_live(self) -> bool {
-        !matches!(self, Health::Failed | Health::Stopped)
-    }
-}
-
 #[derive(Debug)]
-struct Member {
-    card: Card,
-    tag: Tag,
-    health: Health,
-    known_since: u64,
-    /// The generation and the newest version that its map was then known to have.
-    first_horizon: (u64, u64),
-    /// The time of its last answer or new version.
-    heard_at: Option<u64>,
-    route: Route,
-    /// Until this time, `on_overdue` does not pick this member for another ping.
-    spared_until: u64,
-}
-
-impl Member {
-    fn new(card: Card, copy: &Replica, known_since: u64) -> Self {
-        Member {
-            route: Route::new(&card.address),
-            card,
-            tag: tag_of(copy),
-            health: Health::Alive,
-            known_since,
-            first_horizon: (copy.generation, copy.horizon),
-            heard_at: None,
-            spared_until: 0,
-        }
-    }
-
-    fn callee(&self, short: ShortId) -> Callee {
-        Callee {
-            address: self.route.address().into(),
-            member: Some(short),
-            timeout_ms: self.card.timeout_ms,
-            trip_ms: self.route.trip_ms().max(transfer_ms(MIN_BUDGET, self.card.bytes_per_second)),
-        }
-    }
-}
-
-#[derive(Debug, Default)]
 pub(super) struct Members {
+    pace: Pace,
+    own: ShortId,
     all: BTreeMap<ShortId, Member>,
     /// The members that have neither failed nor stopped, in ascending order.
     live: Vec<ShortId>,
     /// The addresses of the members that were evicted last, and until when to call them. A network
     /// partition can outlast an eviction.
     evicted: Vec<(Vec<u8>, u64)>,
-    /// The doubts on all cards.
-    doubts: BTreeSet<Tag>,
-    own: Card,
-    /// The card that this host has last published, and the host's generation at that time.
-    published: Option<(Card, u64)>,
-    /// The host's `change_count` and `member_change_count` when the cards were last read.
-    seen: Option<(u64, u64)>,
-    /// The earliest time to read the cards again. Reading them is slow in a large cluster.
-    next_look: u64,
+    neighbours: Neighbours,
+    /// The members with neighbours that answer this host, or to which a chain leads from those.
+    connected: BTreeSet<ShortId>,
 }
 
+// Who the members are.
 impl Members {
-    pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
-        let Pace { timeout_ms, bytes_per_second, .. } = pace;
-        let own = Card { address, timeout_ms, bytes_per_second, ..Card::default() };
-        let mut members = Members { own, ..Members::default() };
-        members.publish(host);
-        // Members restored from a file may have ended long ago, so mark them as suspect.
-        let view = host.view();
-        let known = view
-            .copies
-            .others()
-            .filter(|(_, copy)| copy.is_running() && card_of(view, copy).is_some());
-        for short in Vec::from_iter(known.map(|(short, _)| short)) {
-            mark(host, short, MemberState::Suspect);
+    pub(super) fn new(view: &View, pace: Pace) -> Self {
+        Members {
+            pace,
+            own: view.own_short(),
+            all: BTreeMap::new(),
+            live: Vec::new(),
+            evicted: Vec::new(),
+            neighbours: Neighbours::default(),
+            connected: BTreeSet::new(),
         }
-        members
-    }
-
-    pub(super) fn due(&self, host: &Host) -> Option<u64> {
-        self.seen.is_none_or(|seen| seen.1 != host.member_change_count()).then_some(self.next_look)
-    }
-
-    /// Reads the cards and versions that have changed. Returns the calls that this needs. With
-    /// `is_thorough`, it does so at once, and also after writes that concern no card.
-    pub(super) fn follow(
-        &mut self,
-        host: &mut Host,
-        now: u64,
-        is_thorough: bool,
-    ) -> Vec<(Callee, Purpose)> {
-        let has_changed = self.seen.is_none_or(|seen| seen.0 != host.change_count());
-        if !(is_thorough && has_changed || self.due(host).is_some_and(|at| at <= now)) {
-            return Vec::new();
-        }
-        let mut calls = Vec::new();
-        let unproven = self.read_cards(host.view(), now);
-        self.own.doubts.retain(|tag| self.all.values().any(|member| member.tag == *tag));
-        let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
-        self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
-        // Add doubted members whose cards have not arrived. Their addresses are unknown, so they
-        // can only be checked through other members.
-        for (short, copy) in host.view().copies.others().filter(|(_, copy)| is_arriving(copy)) {
-            if self.doubts.contains(&tag_of(copy)) && !self.all.contains_key(&short) {
-                self.meet(host.view(), short, &[], now);
-            }
-        }
-        for (short, member) in &mut self.all {
-            if member.card.is_stopped {
-                member.health = Health::Stopped;
-                mark(host, *short, MemberState::Stopped);
-            } else if member.health == Health::Alive && self.doubts.contains(&member.tag) {
-                member.health = Health::Doubted;
-                // Mark a newly discovered member as suspect at once: the doubt may be very old.
-                if member.heard_at.is_none()
-                    && now < member.known_since + member.card.timeout_ms / 2
-                {
-                    mark(host, *short, MemberState::Suspect);
-                }
-                calls.push((member.callee(*short), Purpose::Check));
-            }
-        }
-        for (short, member) in unproven.into_iter().map(|short| (short, &self.all[&short])) {
-            // Ping the member, because a version that has only just arrived may still be old.
-            calls.push((member.callee(short), Purpose::Ping));
-            if member.heard_at.is_some() && member.health == Health::Alive {
-                mark(host, short, MemberState::Alive);
-            }
-        }
-        self.list_live();
-        self.seen = Some((host.change_count(), host.member_change_count()));
-        self.next_look = now + self.all.len() as u64 / 8;
-        calls
     }
 
     /// Returns the members that are new or have a new version, and are not marked as alive.
-    fn read_cards(&mut self, view: &View, now: u64) -> Vec<ShortId> {
+    pub(super) fn read_cards(&mut self, view: &View, now: u64) -> Vec<ShortId> {
+        // A host can change its id.
+        self.own = view.own_short();
         let mut unproven = Vec::new();
-        let mut known = mem::take(&mut self.all).into_iter().peekable();
-        let members = view.copies.others().filter_map(|(short, copy)| {
-            while known.next_if(|(other, _)| *other < short).is_some() {}
-            let old = known.next_if(|(other, _)| *other == short).map(|(_, old)| old);
+        let mut members = Vec::new();
+        let mut known = mem::take(&mut self.all).into_values().peekable();
+        for (short, copy) in view.copies.others() {
+            while known.next_if(|old| old.short < short).is_some() {}
+            let old = known.next_if(|old| old.short == short);
             if copy.status == Status::Evicted
-                && let Some(Member { card, .. }) = &old
+                && let Some(old) = &old
             {
-                self.evicted.truncate(MAX_EVICTED - 1);
-                let until = now + EVICTED_TIMEOUTS * card.timeout_ms;
-                self.evicted.insert(0, (card.address.clone(), until));
+                self.remember_evicted(&old.card, now);
             }
             if copy.status != Status::Present {
-                return None;
+                continue;
             }
-            let tag = tag_of(copy);
-            if old.as_ref().is_some_and(|old| old.tag == tag) {
-                return Some((short, old?));
+            if old.as_ref().is_some_and(|old| old.tag == tag_of(copy)) {
+                members.extend(old);
+                continue;
             }
-            let card = match (card_of(view, copy), &old) {
-                (Some(card), _) => card,
-                // Keep the old card while the map is still arriving: the new card can come last.
-                (None, Some(old)) if is_arriving(copy) && !old.card.address.is_empty() => {
-                    old.card.clone()
-                }
-                (None, _) => return None,
-            };
-            if copy.extras.member_state != MemberState::Alive && !card.is_stopped {
+            let Some(member) = self.read_card(view, short, copy, old, now) else { continue };
+            // The rest of a map that was written before a verdict is no reason for a call.
+            let is_rest = member.health == Health::Failed && copy.reached() <= member.first_horizon;
+            let is_marked_alive = copy.extras.member_state == MemberState::Alive;
+            if !is_marked_alive && !member.card.is_stopped && !is_rest {
                 unproven.push(short);
             }
-            let member = match old {
-                // The rest of a map that was written before the verdict is no sign of life.
-                Some(old)
-                    if old.health == Health::Failed && copy.reached() <= old.first_horizon =>
-                {
-                    Member { card, tag, ..old }
-                }
-                Some(mut old) => {
-                    if !old.health.is_live() || old.card.address != card.address {
-                        old.route = Route::new(&card.address);
-                    }
-                    Member { card, tag, health: Health::Alive, heard_at: Some(now), ..old }
-                }
-                None => Member::new(card, copy, now),
-            };
-            Some((short, member))
-        });
-        self.all = members.collect();
+            members.push(member);
+        }
+        self.all = members.into_iter().map(|member| (member.short, member)).collect();
+        self.list_live();
         unproven
     }
 
+    /// Returns the member with a new version of a map, unless that has no card.
+    fn read_card(
+        &self,
+        view: &View,
+        short: ShortId,
+        copy: &Replica,
+        old: Option<Member>,
+        now: u64,
+    ) -> Option<Member> {
+        let Some(mut member) = old else {
+            return Some(Member::new(short, card_of(view, copy)?, copy, now));
+        };
+        let card = match card_of(view, copy) {
+            Some(card) => card,
+            // Keep the old card while the map is still arriving: the new card can come last.
+            None if is_arriving(copy) && !member.card.address.is_empty() => member.card.clone(),
+            None => return None,
+        };
+        // A way through NAT lasts only while it is used, and only neighbours keep using it.
+        let stays_neighbour = card.relays.contains(&self.own) || self.is_neighbour(short);
+        if card.relays != member.card.relays && !stays_neighbour && member.route.is_detour() {
+            member.route = Route::new(&card.address);
+        }
+        member.on_version(card, copy, now);
+        Some(member)
+    }
+
+    fn remember_evicted(&mut self, card: &Card, now: u64) {
+        self.evicted.truncate(MAX_EVICTED - 1);
+        let until = now + EVICTED_TIMEOUTS * card.timeout_ms;
+        self.evicted.insert(0, (card.address.clone(), until));
+    }
+
     /// Adds a member whose map is still arriving, and which has answered at `address`. It could die
-    /// before its card arrives.
+    /// before its card arrives. Without an address, only other members can check it.
     pub(super) fn meet(&mut self, view: &View, short: ShortId, address: &[u8], now: u64) {
         let is_new = |copy: &&Replica| is_arriving(copy) && card_of(view, copy).is_none();
         if let Some(copy) = view.copies.at(short).filter(is_new) {
-            let card = Card { address: address.into(), doubts: Vec::new(), ..self.own };
-            self.all.insert(short, Member::new(card, copy, now));
+            let Pace { timeout_ms, bytes_per_second, .. } = self.pace;
+            let card =
+                Card { address: address.into(), timeout_ms, bytes_per_second, ..Card::default() };
+            self.all.insert(short, Member::new(short, card, copy, now));
             self.list_live();
         }
+    }
+
+    /// Removes a member that has turned out to have no gossiper.
+    pub(super) fn remove(&mut self, short: ShortId) {
+        self.all.remove(&short);
+        self.live.retain(|other| *other != short);
     }
 
     /// Marks new members as suspect if the sender of their maps does not know them to be alive.
@@ -258,60 +155,105 @@ impl Members {
     }
 
     /// Takes over a peer's verdicts on new members. If one is wrong, the member's next version or
-    /// its next call corrects it.
+    /// its next call leads to a correction.
     pub(super) fn on_failed(&mut self, host: &mut Host, shorts: Vec<ShortId>, now: u64) {
         for short in shorts {
             if !self.all.contains_key(&short)
                 && let Some(copy) = host.view().copies.other(short)
                 && let Some(card) = card_of(host.view(), copy)
             {
-                let member = Member::new(card, copy, now);
+                let member = Member::new(short, card, copy, now);
                 self.all.insert(short, Member { health: Health::Failed, ..member });
                 mark(host, short, MemberState::Failed);
             }
         }
     }
 
+    pub(super) fn set_health(&mut self, short: ShortId, health: Health) {
+        let Some(member) = self.all.get_mut(&short) else { return };
+        let before = mem::replace(&mut member.health, health);
+        if before.is_live() != health.is_live() {
+            self.list_live();
+        }
+    }
+
     fn list_live(&mut self) {
-        let live = self.all.iter().filter(|(_, member)| member.health.is_live());
-        self.live = live.map(|(short, _)| *short).collect();
+        self.live = self.all().filter(|it| it.health.is_live()).map(|it| it.short).collect();
     }
 
-    /// Writes this host's card if that has changed, or to refute a doubt. A host that cannot write
-    /// tries again at the next call.
-    pub(super) fn publish(&mut self, host: &mut Host) {
-        let own = host.data.own();
-        let generation = own.generation;
-        let is_current =
-            self.published.as_ref().is_some_and(|it| (&it.0, it.1) == (&self.own, generation));
-        let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(own));
-        if is_current && !is_doubted || own.status != Status::Present || host.has_stopped {
-            return;
-        }
-        match host.set_card(self.own.to_string().as_bytes()) {
-            Ok(_) => self.published = Some((self.own.clone(), generation)),
-            Err(error) => Problem::CannotPublish(error).report(host),
-        }
+    pub(super) fn get(&self, short: ShortId) -> Option<&Member> {
+        self.all.get(&short)
     }
 
-    /// Warns if another gossiper has replaced this host's card.
-    pub(super) fn check_own_card(&self, host: &mut Host) {
-        if self.published.is_some()
-            && let Some(card) = card_of(host.view(), host.data.own())
-            && card.address != self.own.address
-        {
-            Problem::SecondGossiper(&card.address).report(host);
-        }
+    /// Returns a member to change. Its health changes only by [`set_health`](Members::set_health).
+    pub(super) fn get_mut(&mut self, short: ShortId) -> Option<&mut Member> {
+        self.all.get_mut(&short)
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Member> {
+        self.all.values()
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.all.len()
+    }
+
+    /// The members that have neither failed nor stopped, in ascending order.
+    pub(super) fn live(&self) -> &[ShortId] {
+        &self.live
+    }
+
+    pub(super) fn callee(&self, short: ShortId) -> Option<Callee> {
+        Some(self.get(short)?.callee())
+    }
+
+    /// Returns a member, unless it is in doubt or has failed.
+    pub(super) fn undoubted(&self, short: ShortId) -> Option<&Member> {
+        self.get(short).filter(|it| it.health.is_undoubted())
+    }
+
+    pub(super) fn has_any(&self, health: Health) -> bool {
+        self.all().any(|member| member.health == health)
+    }
+
+    /// The number of live members with a lower short id than this host's.
+    pub(super) fn own_rank(&self) -> usize {
+        self.live.partition_point(|other| *other < self.own)
+    }
+
+    /// Whether the host has all that each live member had written when the host learned of it. A
+    /// compaction can have replaced these writes. Only the members count that it knew at `time`.
+    pub(super) fn have_arrived(&self, view: &View, time: u64) -> bool {
+        self.all().filter(|it| it.health.is_live() && it.known_since <= time).all(|member| {
+            view.copies.at(member.short).is_none_or(|copy| {
+                copy.reached() >= member.first_horizon && copy.catch_up().is_none()
+            })
+        })
+    }
+}
+
+// The routes to the members.
+impl Members {
+    pub(super) fn route(&self, short: ShortId) -> Option<&Route> {
+        Some(&self.get(short)?.route)
+    }
+
+    /// Whether a member is live, and no call to it is overdue.
+    pub(super) fn is_in_reach(&self, short: ShortId) -> bool {
+        self.get(short).is_some_and(|it| it.health.is_live() && !it.route.is_broken())
+    }
+
+    pub(super) fn is_direct(&self, short: ShortId) -> bool {
+        self.get(short).is_some_and(Member::is_direct)
+    }
+
+    /// Whether a call to a member is likely to get an answer.
+    pub(super) fn is_callable(&self, short: ShortId) -> bool {
+        self.is_in_reach(short) && !self.is_left_to_others(short)
     }
 
     /// Records that a member has answered a call to `called`. Returns whether its address changes.
-    pub(super) fn on_answer(
-        &mut self,
-        host: &mut Host,
-        short: ShortId,
-        called: &Callee,
-        now: u64,
-    ) -> bool {
+    pub(super) fn on_answer(&mut self, short: ShortId, called: &Callee, now: u64) -> bool {
         let Some(Member { route, card, .. }) = self.all.get_mut(&short) else { return false };
         let is_other = route.address() != called.address;
         // A seed may lead to another member next time, so it replaces no address that works.
@@ -320,7 +262,6 @@ impl Members {
             route.on_answer(&called.address, called.trip_ms, now);
         }
         self.evicted.retain(|(address, _)| *address != card.address);
-        self.on_sign_of_life(host, short, now);
         is_proof && is_other
     }
 
@@ -342,206 +283,9 @@ impl Members {
         }
     }
 
-    /// The time since a member's last answer to this host.
-    pub(super) fn silence_ms(&self, short: ShortId, now: u64) -> Option<u64> {
-        Some(now - self.all.get(&short)?.route.answered_at()?)
-    }
-
-    pub(super) fn on_sign_of_life(&mut self, host: &mut Host, short: ShortId, now: u64) {
-        let Some(member) = self.all.get_mut(&short) else { return };
-        member.heard_at = Some(now);
-        match member.health {
-            Health::Alive | Health::Cleared => {}
-            // It still answers for a moment. If it returns, it writes a new card.
-            Health::Stopped => return,
-            Health::Doubted => member.health = Health::Cleared,
-            Health::Failed => {
-                member.health = Health::Cleared;
-                self.list_live();
-            }
-        }
-        mark(host, short, MemberState::Alive);
-    }
-
-    /// Records that a member is overdue. Returns whom to ping: that member at another address, and
-    /// further members, which may be down too.
-    pub(super) fn on_overdue(&mut self, short: ShortId, now: u64) -> Vec<Callee> {
-        let mut callees = Vec::new();
-        let Some(member) = self.all.get_mut(&short) else { return callees };
-        let was_broken = member.route.is_broken();
-        if let Some(address) = member.route.on_overdue() {
-            callees.push(Callee { address: address.into(), ..member.callee(short) });
-        }
-        if was_broken {
-            return callees;
-        }
-        let (before, after) = self.live.split_at(self.rank(short));
-        let others = after.iter().chain(before).filter_map(|short| {
-            let member = self
-                .all
-                .get_mut(short)
-                .filter(|it| !it.route.is_broken() && it.spared_until <= now)?;
-            member.spared_until = now + member.card.timeout_ms;
-            Some(member.callee(*short))
-        });
-        callees.extend(others.take(SPREAD));
-        callees
-    }
-
-    /// Records that a call has had no answer. Returns the member, if it now needs a check.
-    pub(super) fn on_silence(&mut self, host: &mut Host, call: &Call) -> Option<Callee> {
-        let (short, is_check) = (call.callee.member?, call.purpose == Purpose::Check);
-        let member = self.all.get_mut(&short)?;
-        if member.heard_at > Some(call.started) || call.purpose == Purpose::Challenge {
-            return None;
-        }
-        let (tag, callee) = (member.tag, member.callee(short));
-        match member.health {
-            Health::Alive | Health::Cleared if !is_check => {
-                member.health = Health::Doubted;
-                self.make_room_for_doubt();
-                self.add_doubt(tag);
-                return Some(callee);
-            }
-            Health::Doubted if is_check => {
-                member.health = Health::Failed;
-                mark(host, short, MemberState::Failed);
-                self.list_live();
-            }
-            // Publish the doubt again if no card has it, as its first publisher may have left. New
-            // hosts must still see the doubt, and so must the member, to refute it when it returns.
-            Health::Failed => self.add_doubt(tag),
-            Health::Alive | Health::Cleared | Health::Doubted | Health::Stopped => {}
-        }
-        None
-    }
-
-    fn add_doubt(&mut self, tag: Tag) {
-        if self.own.doubts.len() < MAX_DOUBTS && self.doubts.insert(tag) {
-            self.own.doubts.push(tag);
-        }
-    }
-
-    fn make_room_for_doubt(&mut self) {
-        let is_open = |tag: &Tag| self.live.iter().any(|short| self.all[short].tag == *tag);
-        if self.own.doubts.len() == MAX_DOUBTS && !is_open(&self.own.doubts[0]) {
-            self.own.doubts.remove(0);
-        }
-    }
-
-    pub(super) fn is_doubted_since(&self, short: ShortId, since: u64) -> bool {
-        self.all
-            .get(&short)
-            .is_some_and(|it| it.health == Health::Doubted && it.heard_at <= Some(since))
-    }
-}
-
-// The choice of members to call.
-impl Members {
-    pub(super) fn callee(&self, short: ShortId) -> Option<Callee> {
-        Some(self.all.get(&short)?.callee(short))
-    }
-
-    /// Returns a member, unless it is in doubt or has failed.
-    pub(super) fn undoubted(&self, short: ShortId) -> Option<Callee> {
-        let is_undoubted = |it: &&Member| matches!(it.health, Health::Alive | Health::Cleared);
-        Some(self.all.get(&short).filter(is_undoubted)?.callee(short))
-    }
-
-    /// Whether a member is live, and answers at its address.
-    pub(super) fn is_in_reach(&self, short: ShortId) -> bool {
-        self.live.binary_search(&short).is_ok() && !self.all[&short].route.is_broken()
-    }
-
-    /// The number of live members with a lower short id.
-    pub(super) fn rank(&self, short: ShortId) -> usize {
-        self.live.partition_point(|other| *other < short)
-    }
-
-    pub(super) const fn live_count(&self) -> usize {
-        self.live.len()
-    }
-
-    /// Whether the host has all that each live member had written when the host learned of it.
-    /// A compaction can have replaced these writes by later ones.
-    pub(super) fn have_arrived(&self, view: &View) -> bool {
-        self.live.iter().all(|short| {
-            let first_horizon = self.all[short].first_horizon;
-            let copy = view.copies.at(*short);
-            copy.is_none_or(|copy| copy.reached() >= first_horizon && copy.catch_up().is_none())
-        })
-    }
-
-    pub(super) fn is_alone(&self, host: &Host) -> bool {
-        self.live.is_empty() && self.due(host).is_none()
-    }
-
-    /// Returns the member to gossip with in an interval. All hosts derive the same offset from
-    /// `interval`, and go that far from their own position in the sorted, circular list of members.
-    /// So each member gets one call if the clocks agree.
-    pub(super) fn for_interval(&self, own: ShortId, interval: u64) -> Option<Callee> {
-        let places = keyed_hash(interval, 0, b"").checked_rem(self.live.len() as u64)? as usize;
-        self.callee(self.live[(self.rank(own) + places) % self.live.len()])
-    }
-
-    /// Returns up to `count` random live members that `is_wanted` accepts. It takes the unreachable
-    /// ones only if there is no other.
-    pub(super) fn pick(
-        &self,
-        rng: &mut Rng,
-        count: usize,
-        is_wanted: impl Fn(ShortId) -> bool,
-    ) -> Vec<Callee> {
-        let mut rest = self.live.clone();
-        let mut picked = Vec::new();
-        let mut unreachable = None;
-        while picked.len() < count && !rest.is_empty() {
-            let short = rest.swap_remove(random::below(rng, rest.len()));
-            match &self.all[&short] {
-                _ if !is_wanted(short) => {}
-                member if member.route.is_broken() => unreachable = Some(short),
-                member => picked.push(member.callee(short)),
-            }
-        }
-        if picked.is_empty()
-            && let Some(short) = unreachable
-        {
-            picked.push(self.all[&short].callee(short));
-        }
-        picked
-    }
-
-    pub(super) fn has_failed_ones(&self) -> bool {
-        self.all.values().any(|member| member.health == Health::Failed)
-    }
-
-    pub(super) fn has_stopped_ones(&self) -> bool {
-        self.all.values().any(|member| member.health == Health::Stopped)
-    }
-
     pub(super) fn any_evicted(&mut self, rng: &mut Rng, now: u64) -> Option<Vec<u8>> {
         self.evicted.retain(|(_, until)| now < *until);
         random::choose(rng, &self.evicted).map(|(address, _)| address.clone())
-    }
-
-    /// Picks a member that has failed or stopped.
-    pub(super) fn any_absent(&self, rng: &mut Rng) -> Option<Callee> {
-        let count = self.all.len() - self.live.len();
-        if count == 0 {
-            return None;
-        }
-        let mut absent = self.all.iter().filter(|(_, member)| !member.health.is_live());
-        let (short, member) = absent.nth(random::below(rng, count))?;
-        let address = if rng.bool() { member.route.address() } else { &member.card.address };
-        Some(Callee { address: address.into(), ..member.callee(*short) })
-    }
-
-    pub(super) fn route(&self, short: ShortId) -> Option<&Route> {
-        Some(&self.all.get(&short)?.route)
-    }
-
-    pub(super) fn has_failed(&self, short: ShortId) -> bool {
-        self.all.get(&short).is_some_and(|member| member.health == Health::Failed)
     }
 
     /// Takes `len` bytes that a member has not asked for from this host's share of its link.
@@ -549,22 +293,81 @@ impl Members {
     /// because this host's own limit protects it.
     pub(super) fn spend(&mut self, short: ShortId, len: usize, now: u64) -> bool {
         let Some(Member { card, route, .. }) = self.all.get_mut(&short) else { return false };
-        if (1..=card.bytes_per_second).contains(&self.own.bytes_per_second) {
+        if (1..=card.bytes_per_second).contains(&self.pace.bytes_per_second) {
             return true;
         }
-        let shares = LINK_PARTS as usize * self.live.len();
+        // A member with relays gets little from anybody else.
+        let is_relay = card.relays.contains(&self.own);
+        let senders = if is_relay { card.relays.len() } else { self.live.len() };
+        let shares = LINK_PARTS as usize * senders;
         let ms = transfer_ms(len.saturating_mul(shares), card.bytes_per_second);
         // If all senders use their whole burst at once, the member still answers in time.
         route.occupy(ms, card.timeout_ms / 2, now)
     }
 }
 
-const fn is_arriving(copy: &Replica) -> bool {
-    copy.max_version < copy.horizon
-}
+// The chains of relays.
+impl Members {
+    /// Reads the relays on all cards. Call [`connect`](Members::connect) next.
+    pub(super) fn read_relays(&mut self, own_relays: &[ShortId]) {
+        self.neighbours = Neighbours::default();
+        self.neighbours.add(self.own, own_relays);
+        for member in self.all.values() {
+            self.neighbours.add(member.short, &member.card.relays);
+        }
+    }
 
-fn mark(host: &mut Host, short: ShortId, state: MemberState) {
-    if let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone()) {
-        host.mark(&id, state);
+    /// Follows the chains again. Returns the members that have lost theirs.
+    pub(super) fn connect(&mut self) -> Vec<ShortId> {
+        // An old answer does not show that a member has outlived its relays.
+        let is_start = |short| {
+            self.get(short).is_some_and(|it| it.is_direct() && !self.is_stranded(short, &it.card))
+        };
+        let connected = self.neighbours.chains(is_start, |short| self.is_sound(short));
+        let before = mem::replace(&mut self.connected, connected);
+        for short in self.connected.difference(&before) {
+            if let Some(member) = self.all.get_mut(short)
+                && member.health == Health::CutOff
+            {
+                member.health = Health::Alive;
+            }
+        }
+        before.difference(&self.connected).copied().collect()
+    }
+
+    /// Whether a member is live, and no card has an open doubt about it.
+    fn is_sound(&self, short: ShortId) -> bool {
+        self.get(short).is_some_and(|it| it.health.is_live() && it.health != Health::Doubted)
+    }
+
+    /// Whether the owner of a card has relays, but no sound neighbour.
+    pub(super) fn is_stranded(&self, short: ShortId, card: &Card) -> bool {
+        !card.relays.is_empty()
+            && !self.neighbours.of(short).any(|it| it == self.own || self.is_sound(it))
+    }
+
+    pub(super) const fn neighbours(&self) -> &Neighbours {
+        &self.neighbours
+    }
+
+    pub(super) const fn own(&self) -> ShortId {
+        self.own
+    }
+
+    pub(super) fn is_neighbour(&self, short: ShortId) -> bool {
+        self.neighbours.are_linked(self.own, short)
+    }
+
+    /// Whether the neighbours of a member watch it for this host.
+    pub(super) fn is_relayed(&self, short: ShortId) -> bool {
+        self.connected.contains(&short) && !self.is_neighbour(short) && !self.is_direct(short)
+    }
+
+    /// Whether a member is relayed, or was until it came into doubt.
+    pub(super) fn is_left_to_others(&self, short: ShortId) -> bool {
+        if !self.neighbours.has_any(short) || self.is_neighbour(short) || self.is_direct(short) {
+            return false;
+        }
+        self.connected.contains(&short) || self.undoubted(short).is_none()
     }
 }

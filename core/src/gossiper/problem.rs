@@ -9,6 +9,10 @@ use crate::host::Host;
 pub(super) enum Problem<'a> {
     SilentSeed(&'a [u8]),
     NotReady,
+    /// All other members have failed.
+    Alone,
+    /// This host has founded a cluster, but the ready host at this address has started before it.
+    OlderCluster(&'a [u8]),
     /// The address that a live member has published leads to another host.
     WrongHost {
         id: &'a [u8],
@@ -42,6 +46,21 @@ impl Problem<'_> {
                  a seed leads to a ready member, and that this host's limits and its link have \
                  room for all that the members write"
                     .to_string(),
+            ),
+            Problem::Alone => (
+                "alone",
+                "all other members have failed, so this host may be cut off from its cluster: \
+                 check its network and its firewall, in both directions"
+                    .to_string(),
+            ),
+            Problem::OlderCluster(address) => (
+                "founder",
+                format!(
+                    "this host has founded a cluster, but has now met an older one at '{}', so it \
+                     was ready too early, and its shared writes may have replaced older values: \
+                     give it a state file, or a second seed",
+                    address.escape_ascii()
+                ),
             ),
             Problem::WrongHost { id, address } => (
                 "address",

@@ -15,6 +15,7 @@ use crate::gossiper::card::card_of;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
+use crate::gossiper::partners;
 use crate::maps::log::scan::Quota;
 use crate::stream::pusher::{Mark, put_outbox, put_own};
 use crate::wire::ages::{AgeLine, Ages};
@@ -38,16 +39,16 @@ pub(super) struct News {
 }
 
 impl News {
-    /// Sends the push to random members, as far as the links have room.
+    /// Sends the push to random members and to all neighbours, as far as the links have room.
     pub(super) fn send(&self, members: &mut Members, outlet: &mut Outlet, rng: &mut Rng, now: u64) {
         let len = self.message.len();
         // With this fanout, a change misses some host of the cluster in about one of twenty cases.
-        let fanout = (members.live_count() + 1).ilog2() as usize + 2;
+        let fanout = (members.live().len() + 1).ilog2() as usize + 2;
         // If this host leaves, tell all members. A member that first sees a later process with the
         // same id would conclude that this process has crashed.
         let fanout = if self.is_departure { usize::MAX } else { fanout };
-        let fanout = fanout.min(outlet.spare_bytes() / 2 / len);
-        for callee in members.pick(rng, fanout, |short| Some(short) != self.source) {
+        let max = outlet.spare_bytes() / 2 / len;
+        for callee in partners::for_push(members, rng, self.source, fanout, max) {
             let Some(member) = callee.member else { continue };
             if self.is_departure || members.spend(member, len, now) {
                 outlet.add(&callee.address, self.message.clone());

@@ -3,6 +3,9 @@
 //! A host becomes ready by catching up with a ready peer. In a new cluster, no peer is ready. So a
 //! host whose seeds lead to none waits for a few intervals, in which a running cluster would call
 //! it. It is then ready if it is alone, or has caught up with a peer that has found nobody either.
+//!
+//! A peer that is loading shows that a cluster runs, so the host founds none. A peer that waits for
+//! its seeds may yet find one, so it delays the host too, but for at most half a failure timeout.
 
 use crate::gossiper::config::Pace;
 use crate::wire::call::{CallSection, Stage};
@@ -18,16 +21,34 @@ pub(super) struct Readiness {
     stage: Stage,
     /// The time until which a ready peer counts as present. Only ready peers are a source then.
     ready_peer_until: u64,
-    /// The last time at which this host or a peer was `Starting`.
-    starting_at: u64,
+    /// The last time at which this host waited for its seeds, or had a sign of a running cluster.
+    unsure_at: u64,
+    /// The last time at which a peer waited for its seeds.
+    peer_starting_at: u64,
     /// The width of the short ids that is left to compare. A complete round leaves none.
     left: u64,
+    /// The time at which nothing was left. Members that join later do not delay the host.
+    compared_at: Option<u64>,
+    /// Whether the host has become ready without a ready peer.
+    is_founder: bool,
 }
 
 impl Readiness {
     pub(super) const fn new(pace: Pace) -> Self {
-        let stage = Stage::Starting;
-        Readiness { pace, stage, ready_peer_until: 0, starting_at: 0, left: u64::MAX }
+        Readiness {
+            pace,
+            stage: Stage::Starting,
+            ready_peer_until: 0,
+            unsure_at: 0,
+            peer_starting_at: 0,
+            left: u64::MAX,
+            compared_at: None,
+            is_founder: false,
+        }
+    }
+
+    pub(super) const fn is_founder(&self) -> bool {
+        self.is_founder
     }
 
     pub(super) const fn stage(&self) -> Stage {
@@ -42,8 +63,10 @@ impl Readiness {
             }
             self.ready_peer_until = now + self.pace.timeout_ms;
         }
-        if stage != Stage::Searched {
-            self.starting_at = now;
+        match stage {
+            Stage::Starting => self.peer_starting_at = now,
+            Stage::Loading | Stage::Ready => self.unsure_at = now,
+            Stage::Searched => {}
         }
     }
 
@@ -83,29 +106,40 @@ impl Readiness {
         }
     }
 
-    /// Decides the stage. `has_searched` is whether the seeds have given their result. `has_maps`
-    /// is whether the members' maps have arrived, which a peer that is behind cannot show.
+    /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have given
+    /// their result. `has_maps` is whether the maps have arrived of the members that were known at
+    /// some time. A peer that is behind cannot show that.
     pub(super) fn update(
         &mut self,
         has_searched: bool,
-        has_maps: impl Fn() -> bool,
+        has_maps: impl Fn(u64) -> bool,
         is_alone: bool,
         now: u64,
     ) {
+        if self.left == 0 {
+            self.compared_at.get_or_insert(now);
+        }
         // `has_maps` visits all members, so it is asked last.
-        let has_caught_up = || self.left == 0 && has_maps();
-        let has_ready_peer = now < self.ready_peer_until;
-        let is_quiet = self.starting_at + QUIET_INTERVALS * self.pace.interval_ms <= now;
-        self.stage = if self.stage == Stage::Ready || has_ready_peer && has_caught_up() {
-            Stage::Ready
-        } else if has_ready_peer || !has_searched {
-            self.starting_at = now;
-            Stage::Starting
-        } else if is_quiet && (is_alone || has_caught_up()) {
-            Stage::Ready
+        let has_caught_up = || self.compared_at.is_some_and(&has_maps);
+        if now < self.ready_peer_until {
+            self.stage = if has_caught_up() { Stage::Ready } else { Stage::Loading };
+            self.unsure_at = now;
+        } else if !has_searched {
+            self.stage = Stage::Starting;
+            self.unsure_at = now;
+        } else if self.founds_at() <= now && (is_alone || has_caught_up()) {
+            self.stage = Stage::Ready;
+            self.is_founder = true;
         } else {
-            Stage::Searched
-        };
+            self.stage = Stage::Searched;
+        }
+    }
+
+    /// The time from which the host takes its cluster to be new.
+    fn founds_at(&self) -> u64 {
+        let latest = self.unsure_at + self.pace.timeout_ms / 2;
+        self.peer_starting_at.clamp(self.unsure_at, latest)
+            + QUIET_INTERVALS * self.pace.interval_ms
     }
 }
 

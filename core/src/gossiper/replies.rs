@@ -7,6 +7,8 @@ use crate::gossiper::arrival::Arrival;
 use crate::gossiper::calls::{Callee, Calls, Purpose};
 use crate::gossiper::compose;
 use crate::gossiper::config::Pace;
+use crate::gossiper::detector::{self, Detector};
+use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::steps::stays;
@@ -23,6 +25,7 @@ pub(super) struct Replier<'a> {
     pub(super) pace: Pace,
     pub(super) rng: &'a mut Rng,
     pub(super) members: &'a mut Members,
+    pub(super) detector: &'a Detector,
     pub(super) calls: &'a mut Calls,
     pub(super) outlet: &'a mut Outlet,
     pub(super) now: u64,
@@ -101,14 +104,13 @@ impl Replier<'_> {
     /// Pings the source of a member's datagram, if the member is not known to answer anywhere.
     /// Returns whether that ping takes the place of the reply.
     fn challenge(&mut self, peer: ShortId, source: &[u8]) -> bool {
-        let Some(member) = self.members.callee(peer) else { return false };
-        let Some(route) = self.members.route(peer) else { return false };
-        let is_other = member.address != source;
-        let is_needed = self.members.has_failed(peer) || is_other && route.is_broken();
+        let Some(member) = self.members.get(peer) else { return false };
+        let is_other = member.route.address() != source;
+        let is_needed = member.health == Health::Failed || is_other && member.route.is_broken();
         if !is_needed {
             return false;
         }
-        let callee = Callee { address: source.into(), ..member };
+        let callee = Callee { address: source.into(), ..member.callee() };
         let has_started = self.call(callee, Purpose::Challenge);
         has_started && is_other
     }
@@ -127,13 +129,13 @@ impl Replier<'_> {
             CallSection::Probe { token, member } => {
                 // The sender cannot reach `member`. Ping that member, and reply at once with the
                 // age of its last answer. The sender's next probe gets the ping's result.
-                self.call(self.members.undoubted(member)?, Purpose::Ping);
-                let age_ms = self.members.silence_ms(member, self.now)?;
+                self.call(self.members.undoubted(member)?.callee(), Purpose::Witness);
+                let age_ms = detector::silence_ms(self.members, member, self.now)?;
                 Some(CallSection::Witness { token, age_ms })
             }
             CallSection::Witness { token, age_ms } => {
                 let member = self.calls.on_witness(token, age_ms, self.now)?;
-                self.members.on_sign_of_life(host, member, self.now);
+                self.detector.on_sign_of_life(host, self.members, member, self.now);
                 None
             }
         }

@@ -51,7 +51,7 @@ pub(super) struct Traffic {
 pub(super) fn counters(
     host: &Host,
     traffic: &Traffic,
-    silent_seeds: usize,
+    failing_seeds: usize,
 ) -> Vec<(&'static str, u64)> {
     let members = |state| {
         let present = host.view().copies.all().filter(|(_, copy)| copy.status == Status::Present);
@@ -63,7 +63,7 @@ pub(super) fn counters(
         ("members_suspect", members(MemberState::Suspect)),
         ("members_failed", members(MemberState::Failed)),
         ("members_stopped", members(MemberState::Stopped)),
-        ("failing_seeds", silent_seeds as u64),
+        ("failing_seeds", failing_seeds as u64),
         ("rounds", traffic.rounds),
         ("bytes_in", traffic.bytes_in),
         ("bytes_out", traffic.bytes_out),

@@ -11,6 +11,7 @@ pub(super) struct Route {
     published: Vec<u8>,
     /// The address at which the member has last answered, unless that is the published one.
     detour: Option<Vec<u8>>,
+    /// The time of the last answer, unless a whole call has been silent since.
     answered_at: Option<u64>,
     /// The last round-trip time.
     trip_ms: u64,
@@ -29,6 +30,10 @@ impl Route {
 
     pub(super) fn address(&self) -> &[u8] {
         self.detour.as_ref().unwrap_or(&self.published)
+    }
+
+    pub(super) const fn is_detour(&self) -> bool {
+        self.detour.is_some()
     }
 
     pub(super) const fn answered_at(&self) -> Option<u64> {
@@ -57,6 +62,11 @@ impl Route {
     pub(super) fn on_overdue(&mut self) -> Option<&[u8]> {
         self.is_broken = true;
         self.detour.is_some().then_some(&self.published)
+    }
+
+    /// Records that a call which began at `started` has had no answer.
+    pub(super) fn on_silence(&mut self, started: u64) {
+        self.answered_at.take_if(|at| *at <= started);
     }
 
     /// Records that another host has answered a call to the member.

@@ -3,11 +3,12 @@
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::cmp::Reverse;
 
 use fastrand::Rng;
 
 use crate::error::{Error, Limit};
-use crate::gossiper::config::{GossiperConfig, check_address};
+use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::random;
 use crate::wire::short::ShortId;
 
@@ -22,11 +23,22 @@ struct Seed {
     address: Vec<u8>,
     /// The host that has last answered there, and the time.
     answer: Option<(ShortId, u64)>,
+    /// The start of the first call since then that has had no answer.
+    silent_since: Option<u64>,
 }
 
 impl Seed {
     fn leads_to(&self, is_wanted: impl Fn(ShortId) -> bool) -> bool {
         self.answer.is_some_and(|(host, _)| is_wanted(host))
+    }
+
+    /// Whether the last call has led to a host in reach. Any other seed is *lost*.
+    fn works(&self, is_in_reach: impl Fn(ShortId) -> bool) -> bool {
+        self.silent_since.is_none() && self.leads_to(is_in_reach)
+    }
+
+    fn answered_at(&self) -> Option<u64> {
+        self.answer.map(|(_, at)| at)
     }
 }
 
@@ -57,7 +69,7 @@ impl Seeds {
     pub(super) fn add(&mut self, address: &[u8]) -> Result<(), Error> {
         check_address(address)?;
         if !self.has(address) {
-            self.all.push(Seed { address: address.into(), answer: None });
+            self.all.push(Seed { address: address.into(), answer: None, silent_since: None });
         }
         if self.others().count() > MAX_SEEDS {
             self.remove(&self.all[LASTING_SEEDS].address.clone());
@@ -84,6 +96,16 @@ impl Seeds {
     pub(super) fn on_answer(&mut self, address: &[u8], peer: ShortId, now: u64) {
         if let Some(seed) = self.all.iter_mut().find(|seed| seed.address == address) {
             seed.answer = Some((peer, now));
+            seed.silent_since = None;
+        }
+    }
+
+    /// Records that a call to `address`, which began at `started`, has had no answer.
+    pub(super) fn on_silence(&mut self, address: &[u8], started: u64) {
+        if let Some(seed) = self.all.iter_mut().find(|seed| seed.address == address)
+            && seed.answered_at() < Some(started)
+        {
+            seed.silent_since.get_or_insert(started);
         }
     }
 
@@ -103,9 +125,17 @@ impl Seeds {
             || self.all.iter().any(|it| it.leads_to(&is_wanted))
     }
 
-    /// The seeds that have never answered.
-    pub(super) fn silent(&self) -> impl Iterator<Item = &[u8]> {
-        self.others().filter(|seed| seed.answer.is_none()).map(|seed| &*seed.address)
+    /// Whether some seed has never answered.
+    pub(super) fn has_unknown(&self) -> bool {
+        self.others().any(|seed| seed.answer.is_none())
+    }
+
+    /// The seeds that have never answered, or that have been silent for a failure timeout.
+    pub(super) fn failing(&self, pace: &Pace, now: u64) -> impl Iterator<Item = &[u8]> {
+        let is_long_ago = move |since| since + pace.timeout_ms <= now;
+        let is_failing =
+            move |it: &&Seed| it.answer.is_none() || it.silent_since.is_some_and(is_long_ago);
+        self.others().filter(is_failing).map(|seed| &*seed.address)
     }
 
     /// The hosts that have answered at a seed since a time.
@@ -114,10 +144,17 @@ impl Seeds {
         answers.filter(move |(_, at)| *at >= since).map(|(host, _)| host)
     }
 
-    /// Takes turns among the seeds that have not last led to a host in reach.
+    /// Returns up to [`LASTING_SEEDS`] lost seeds, first those that have answered last.
+    pub(super) fn lost(&self, is_in_reach: impl Fn(ShortId) -> bool) -> Vec<Vec<u8>> {
+        let mut lost = Vec::from_iter(self.others().filter(|seed| !seed.works(&is_in_reach)));
+        lost.sort_by_key(|seed| Reverse(seed.answered_at()));
+        lost.iter().take(LASTING_SEEDS).map(|seed| seed.address.clone()).collect()
+    }
+
+    /// Takes turns among all lost seeds.
     pub(super) fn next_lost(&mut self, is_in_reach: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
         self.retries = self.retries.wrapping_add(1);
-        let lost = Vec::from_iter(self.others().filter(|seed| !seed.leads_to(&is_in_reach)));
+        let lost = Vec::from_iter(self.others().filter(|seed| !seed.works(&is_in_reach)));
         Some(lost[self.retries.checked_rem(lost.len())?].address.clone())
     }
 
@@ -127,7 +164,7 @@ impl Seeds {
         rng: &mut Rng,
         is_in_reach: impl Fn(ShortId) -> bool,
     ) -> Option<Vec<u8>> {
-        let working = Vec::from_iter(self.others().filter(|seed| seed.leads_to(&is_in_reach)));
+        let working = Vec::from_iter(self.others().filter(|seed| seed.works(&is_in_reach)));
         Some(random::choose(rng, &working)?.address.clone())
     }
 }

@@ -5,7 +5,7 @@
 //!           | <1 (Byte)> <token (U64)> <lacks (Varint)>?
 //!           | <2 (Byte)> <token (U64)> <member (ShortId)>
 //!           | <3 (Byte)> <token (U64)> <age (Varint)>
-//! stage    := <0 (Byte)> | <1 (Byte)>
+//! stage    := <0 (Byte)> | <1 (Byte)> | <2 (Byte)>
 //! channels := <flags (Byte)>?
 //! ```
 
@@ -72,8 +72,10 @@ impl CallSection {
 /// How far a gossiper has got since its start. A message without the section says `Ready`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
-    /// It waits for its seeds, or for the state of a ready peer.
+    /// It waits for its seeds. Earlier releases also say this in place of `Loading`.
     Starting,
+    /// It waits for the state of a ready peer.
+    Loading,
     /// Its seeds have led to no ready host, so the cluster may be new.
     Searched,
     /// It has the members and the keys of its cluster.
@@ -88,6 +90,20 @@ impl Stage {
     }
 
     pub(super) fn read(mut body: Reader<'_>) -> Self {
-        if body.byte() == Ok(Stage::Searched as u8) { Stage::Searched } else { Stage::Starting }
+        match body.byte() {
+            Ok(1) => Stage::Searched,
+            Ok(2) => Stage::Loading,
+            _ => Stage::Starting,
+        }
+    }
+
+    /// The body of the section. `Ready` has no section.
+    pub(super) const fn byte(self) -> Option<u8> {
+        match self {
+            Stage::Starting => Some(0),
+            Stage::Searched => Some(1),
+            Stage::Loading => Some(2),
+            Stage::Ready => None,
+        }
     }
 }

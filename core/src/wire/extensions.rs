@@ -273,9 +273,7 @@ impl Extensions<'_> {
             let room = out.remaining().saturating_sub(self.len_after_ages());
             out.section(tag::AGES, room, 1, |out, space| ages.put(out, space));
         }
-        if self.stage != Stage::Ready {
-            put(out, tag::STAGE, Some(self.stage as u8), put_byte);
-        }
+        put(out, tag::STAGE, self.stage.byte(), put_byte);
         if !self.failed.is_empty() {
             put(out, tag::FAILED, Some(&*self.failed), unheard::put);
         }

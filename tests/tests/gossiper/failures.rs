@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, MemberState, Status};
+use fastrand::Rng;
+use plasmid_core::{Config, Gossiper, Host, MemberState, Status};
 use plasmid_tests::datagrams::{Member, name, options, process};
+use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
 
-use super::{VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive};
+use super::{
+    Cluster, VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive,
+};
 
 #[test]
 fn all_know_of_a_death_in_time_and_of_a_return() {
@@ -219,4 +223,61 @@ fn the_rest_of_a_dead_members_map_does_not_revive_it() {
     net.run(2 * VERDICT_MS);
     super::join(net, |_| {});
     net.watch(VERDICT_MS, |_, it| assert!(!is_alive(1)(it)));
+}
+
+search!(queued_datagrams_revive_nobody, quick: 6, long: 100);
+fn queued_datagrams_revive_nobody(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let count = rng.usize(2..10);
+        let net = &mut cluster(seed, count);
+        let write = |net: &mut Cluster, seconds| {
+            for _ in 0..seconds {
+                let now_ms = net.now_ms;
+                for at in Vec::from_iter(net.running()) {
+                    set(net, at, "load", &now_ms.to_be_bytes());
+                }
+                net.run(1_000);
+            }
+        };
+        // A broker queues what the first member gets, and maybe also what it sends.
+        let is_two_way = rng.bool();
+        let is_queued = move |from, to| to == 0 || is_two_way && from == 0;
+        net.loss = Box::new(move |from, to| f64::from(is_queued(from, to)));
+        net.log = Some(Vec::new());
+        write(net, rng.u64(1..30));
+        net.stop(1);
+        write(net, rng.u64(15..60));
+        net.until(VERDICT_MS, has_failed(1)).expect("a verdict");
+
+        net.loss = Box::new(|_, _| 0.0);
+        let log = net.log.take().expect("a log");
+        let pause_ms = [0, 1, 200][rng.usize(..3)];
+        for datagram in log.into_iter().filter(|it| is_queued(it.from, it.to)) {
+            net.send(datagram);
+            net.watch(pause_ms, |at, it| assert!(has_failed(1)(it), "it is back at {at}"));
+        }
+        net.watch(2 * VERDICT_MS, |at, it| assert!(has_failed(1)(it), "it is back at {at}"));
+        net.until(0, |it| it.host.others_alive() == count - 2).expect("the living");
+    });
+}
+
+#[test]
+fn a_member_fails_although_nobody_has_its_card_or_has_heard_from_it() {
+    let net = &mut cluster(1, 1);
+    let mut host = Host::new(&name(9), process(9, net.now_ms), Config::default()).expect("new");
+    (0..100).for_each(|key| host.set(&name(key), &[1; 100]).map(drop).expect("a write"));
+    Gossiper::new(&mut host, options(9)).expect("valid options");
+    // A further host passes on the start of that map, and ends too.
+    let mut go_between = Host::new(b"x", process(8, net.now_ms), Config::default()).expect("new");
+    let pull = |to: &mut Host, from: &mut Host| {
+        let syn = to.initiate(1_200).expect("a Syn");
+        let answer = from.receive(&syn, 1_200).expect("a valid Syn").message.expect("an answer");
+        to.receive(&answer, 1_200).expect("a valid answer");
+    };
+    pull(&mut go_between, &mut host);
+    pull(&mut net.processes[0].host, &mut go_between);
+    assert!(net.processes[0].host.participant(b"h9").is_some_and(|it| it.card().is_none()));
+    net.pump(0);
+    net.until(VERDICT_MS, has_failed(9)).expect("a verdict");
 }

@@ -1,9 +1,16 @@
 //! A ready gossiper has the members and the keys of its cluster.
 
+use fastrand::Rng;
 use plasmid_core::Config;
 use plasmid_tests::datagrams::{Member, SERVICE, name, options};
+use plasmid_tests::search;
 
-use super::{Cluster, NOBODY, cluster, fill, has_shared, is_alive, join, seeds, set, share};
+use super::{
+    Cluster, NOBODY, cluster, fill, gossiper, has_shared, is_alive, join, seeds, set, share,
+};
+
+/// The default failure timeout, and the five intervals that a new cluster may need beyond it.
+const READY_MS: u64 = 15_000;
 
 #[test]
 fn a_newcomer_gets_the_members_first_and_is_ready_with_the_keys() {
@@ -58,8 +65,7 @@ fn a_newcomer_becomes_ready_although_all_maps_change_all_the_time() {
 
 #[test]
 fn a_new_cluster_becomes_ready_unless_its_seeds_are_silent() {
-    let cases =
-        [([0, 0, 0], true), ([1, 2, 0], true), ([SERVICE; 3], true), ([NOBODY, 0, 0], false)];
+    let cases = [([0, 0, 0], true), ([1, 2, 0], true), ([SERVICE; 3], true), ([NOBODY; 3], false)];
     for (seeds, is_ready) in cases {
         let net = &mut Cluster::new(1);
         seeds.into_iter().for_each(|seed| join(net, |it| it.seeds = vec![name(seed)]));
@@ -68,14 +74,57 @@ fn a_new_cluster_becomes_ready_unless_its_seeds_are_silent() {
     }
 }
 
-#[test]
-fn the_only_seed_waits_for_its_cluster_after_a_restart() {
-    seeds(8, |seed| {
-        let net = &mut cluster(seed, 2 + seed as usize % 8);
+search!(no_crash_loop_extends_the_start_of_a_cluster, quick: 10, long: 300);
+fn no_crash_loop_extends_the_start_of_a_cluster(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let net = &mut Cluster::new(seed);
+        let healthy = rng.usize(1..5);
+        // The seeds can include the member in the crash loop, and an address where nobody runs.
+        let mut seeds = vec![name(0), name(rng.usize(..=healthy))];
+        seeds.extend(rng.bool().then(|| name(NOBODY)));
+        (0..=healthy).for_each(|_| join(net, |it| it.seeds.clone_from(&seeds)));
+        let life_ms = rng.u64(30..6_000);
+        let pause_ms = rng.u64(..4_000);
+        let has_new_ids = rng.bool();
+        let end_ms = net.now_ms + READY_MS;
+        for start in 1.. {
+            net.run(life_ms.min(end_ms - net.now_ms));
+            net.stop(healthy);
+            net.run(pause_ms.min(end_ms - net.now_ms));
+            if net.now_ms == end_ms {
+                break;
+            }
+            let mut options = options(healthy);
+            options.seeds.clone_from(&seeds);
+            let id = if has_new_ids { healthy + start } else { healthy };
+            net.processes[healthy] = Member::new(id, net.now_ms, Config::default(), options);
+            net.pump(healthy);
+        }
+        assert!(net.processes[..healthy].iter().all(Member::is_ready));
+    });
+}
+
+search!(a_restarted_seed_finds_its_cluster_among_dead_seeds, quick: 10, long: 300);
+fn a_restarted_seed_finds_its_cluster_among_dead_seeds(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let net = &mut cluster(seed, rng.usize(2..10));
+        let dead_seeds = [0, 2, 60][rng.usize(..3)];
+        for at in 1..net.processes.len() {
+            net.processes[at].skew_ms = rng.i64(0..5_000);
+            for dead in NOBODY..NOBODY + dead_seeds {
+                gossiper(net, at).add_seed(&name(dead)).expect("a valid address");
+            }
+        }
         share(net, 1, "flag", b"on");
         net.run(3_000);
+        if rng.bool() {
+            net.processes[0].host.leave().expect("a present host");
+            net.pump(0);
+        }
         net.stop(0);
-        net.run(seed % 8 * 4_000);
+        net.run(rng.u64(..40_000));
         net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
         net.pump(0);
         net.until(5_000, Member::is_ready).expect("readiness");

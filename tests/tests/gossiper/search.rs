@@ -36,11 +36,16 @@ fn start(net: &mut Cluster, rng: &mut Rng) {
     net.pump(at);
 }
 
-/// The own key of each live member. A gossiper does not judge a member whose card it lacks.
+/// The own key of each live member.
 fn living(member: &Member) -> BTreeMap<&[u8], Option<&[u8]>> {
-    let judged = member.host.view().participants().into_iter().filter(|it| it.card().is_some());
-    let alive = judged.filter(|it| it.member_state() == MemberState::Alive);
+    let all = member.host.view().participants().into_iter();
+    let alive = all.filter(|it| it.member_state() == MemberState::Alive);
     alive.map(|it| (it.id(), it.get(b"own"))).collect()
+}
+
+fn address_at(member: &Member, id: &[u8]) -> Option<Vec<u8>> {
+    let known = member.gossiper.as_ref()?.members(&member.host);
+    known.into_iter().find(|it| it.id == id)?.address
 }
 
 search!(all_agree_in_the_end, quick: 10, long: 200);
@@ -69,16 +74,17 @@ fn all_agree_in_the_end(runs: u64) {
         net.loss = Box::new(|_, _| 0.0);
         (0..8).for_each(|at| net.link(at).mtu = None);
         net.run(120_000);
-        let Member { host, gossiper: Some(first), .. } = &net.processes[0] else { unreachable!() };
-        let known = first.members(host);
+        let host = &net.processes[0].host;
         for at in net.running() {
             let member = &net.processes[at];
             assert!(member.is_ready(), "{at} is not ready");
             assert_eq!(living(member).len(), net.running().count(), "at {at}");
             assert!(living(member) == living(&net.processes[0]), "{at} has other own keys");
             assert!(member.host.view().shared_entries() == host.view().shared_entries(), "at {at}");
-            let entry = known.iter().find(|it| it.id == member.host.id()).expect("a member");
-            assert_eq!(entry.address, Some(name(at)));
+            // Only its relays need the true address of a member.
+            let mut others = net.running().filter(|other| *other != at);
+            let id = member.host.id();
+            assert!(others.any(|other| address_at(&net.processes[other], id) == Some(name(at))));
         }
     });
 }

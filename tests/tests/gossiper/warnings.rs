@@ -101,3 +101,55 @@ fn a_seed_that_dies_before_the_host_is_ready() {
     net.stop(0);
     expect_warning(net, 1, "is still not ready");
 }
+
+fn failing_seeds(net: &Cluster, at: usize) -> u64 {
+    let Member { host, gossiper: Some(gossiper), .. } = &net.processes[at] else { unreachable!() };
+    let counters = gossiper.counters(host);
+    counters.into_iter().find(|(name, _)| *name == "failing_seeds").expect("the counter").1
+}
+
+#[test]
+fn a_member_that_has_lost_all_its_peers() {
+    let net = &mut cluster(1, 4);
+    net.loss = Box::new(|_, to| f64::from(to == 3));
+    expect_warning(net, 3, "all other members have failed");
+    assert_eq!([2, 3].map(|at| failing_seeds(net, at)), [0, 1]);
+    net.loss = Box::new(|_, _| 0.0);
+    net.run(5_000);
+    assert_eq!(failing_seeds(net, 3), 0);
+}
+
+#[test]
+fn a_seed_fails_that_has_left() {
+    let net = &mut cluster(1, 3);
+    net.processes[0].host.leave().expect("a present host");
+    net.pump(0);
+    net.stop(0);
+    net.run(15_000);
+    assert_eq!([1, 2].map(|at| failing_seeds(net, at)), [1, 1]);
+}
+
+#[test]
+fn a_founder_that_meets_an_older_cluster() {
+    let net = &mut cluster(1, 3);
+    net.stop(0);
+    net.run(30_000);
+    net.loss = Box::new(|_, _| 1.0);
+    net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+    net.pump(0);
+    net.until(4_000, Member::is_ready).expect("readiness");
+    net.loss = Box::new(|_, _| 0.0);
+    expect_warning(net, 0, "has now met an older one");
+    (1..3).for_each(|at| assert_eq!(warnings(net, at), ""));
+}
+
+#[test]
+fn members_that_have_waited_for_their_founder_are_no_older_cluster() {
+    let net = &mut Cluster::new(1);
+    (0..5).for_each(|_| join(net, |it| it.seeds = vec![name(5)]));
+    net.run(30_000);
+    join(net, |it| it.seeds = vec![name(5)]);
+    net.run(60_000);
+    assert!(net.processes.iter().all(Member::is_ready));
+    assert!((0..6).all(|at| !warnings(net, at).contains("older")));
+}

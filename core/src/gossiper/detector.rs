@@ -1,0 +1,362 @@
+//! Decides which members are alive. Suspicion works as in SWIM.
+//!
+//! 1. A host calls a member in vain for half of its failure timeout. If the member has never
+//!    answered, the host also asks *witnesses*: other members that ping it.
+//! 2. Without any sign of life, the host publishes a *doubt* on its card. With one, it *misses* the
+//!    member, which then names a [relay](super::relays).
+//! 3. The member refutes a doubt with any newer version of its map.
+//! 4. Each host that sees the doubt *checks* the member for the other half, also via witnesses.
+//! 5. The member has failed if there is neither an answer nor a newer version.
+//! 6. Only a fresh answer revives it. A newer version may have waited in a queue.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use crate::gossiper::calls::{Call, Callee, Purpose};
+use crate::gossiper::card::{Tag, card_of, tag_of};
+use crate::gossiper::cardless::Cardless;
+use crate::gossiper::config::Pace;
+use crate::gossiper::member::{Health, Member, mark};
+use crate::gossiper::members::Members;
+use crate::gossiper::own_card::OwnCard;
+use crate::gossiper::partners;
+use crate::gossiper::route::Route;
+use crate::ground::membership::MemberState;
+use crate::host::Host;
+use crate::state::view::View;
+use crate::wire::short::ShortId;
+
+/// A sign of life outweighs a silent call, unless it comes in the first of this many parts of the
+/// member's failure timeout. The member may have written just before its death.
+const EARLY_PARTS: u64 = 8;
+
+/// The calls that a decision needs.
+type NewCalls = Vec<(Callee, Purpose)>;
+
+#[derive(Debug)]
+pub(super) struct Detector {
+    own: OwnCard,
+    /// The doubts on all cards.
+    doubts: BTreeSet<Tag>,
+    cardless: Cardless,
+    /// The host's `change_count` and `member_change_count` when the cards were last read.
+    seen: Option<(u64, u64)>,
+    /// The earliest time to read the cards again. Reading them is slow in a large cluster.
+    next_look: u64,
+}
+
+// What the cards say.
+impl Detector {
+    pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: &Pace) -> Self {
+        let mut own = OwnCard::new(address, pace);
+        own.publish(host, false);
+        // Members restored from a file may have ended long ago, so mark them as suspect.
+        let view = host.view();
+        let known = view
+            .copies
+            .others()
+            .filter(|(_, copy)| copy.is_running() && card_of(view, copy).is_some());
+        for short in Vec::from_iter(known.map(|(short, _)| short)) {
+            mark(host, short, MemberState::Suspect);
+        }
+        let cardless = Cardless::default();
+        Detector { own, doubts: BTreeSet::new(), cardless, seen: None, next_look: 0 }
+    }
+
+    /// The time at which to read the cards, if some have changed.
+    pub(super) fn due(&self, host: &Host) -> Option<u64> {
+        self.seen.is_none_or(|seen| seen.1 != host.member_change_count()).then_some(self.next_look)
+    }
+
+    /// Reads the cards and versions that have changed. With `is_thorough`, it does so at once, and
+    /// also after writes that concern no card.
+    pub(super) fn follow(
+        &mut self,
+        host: &mut Host,
+        members: &mut Members,
+        is_thorough: bool,
+        now: u64,
+    ) -> NewCalls {
+        let has_changed = self.seen.is_none_or(|seen| seen.0 != host.change_count());
+        if !(is_thorough && has_changed || self.due(host).is_some_and(|at| at <= now)) {
+            return Vec::new();
+        }
+        let unproven = members.read_cards(host.view(), now);
+        self.read_relays(members);
+        self.own.prune(members);
+        let cards = members.all().map(|member| &member.card).chain([self.own.card()]);
+        self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
+        self.cardless.read(host, members);
+        self.cardless.meet(host.view(), members, |copy| self.doubts.contains(&tag_of(copy)), now);
+
+        let mut calls = self.follow_doubts(host, members, now);
+        let lost = members.connect();
+        calls.extend(cut_off(members, lost));
+        self.choose_relay(members);
+        for relay in partners::untried_relays(members) {
+            calls.push((relay, Purpose::Ping));
+        }
+        for short in unproven {
+            calls.extend(prove(host, members, short));
+        }
+        self.seen = Some((host.change_count(), host.member_change_count()));
+        self.next_look = now + members.count() as u64 / 8;
+        calls
+    }
+
+    /// Applies the doubts and the stops on the cards. Returns the checks that begin.
+    fn follow_doubts(&self, host: &mut Host, members: &mut Members, now: u64) -> NewCalls {
+        let is_newly_stopped = |it: &&Member| it.card.is_stopped && it.health != Health::Stopped;
+        for short in Vec::from_iter(members.all().filter(is_newly_stopped).map(|it| it.short)) {
+            members.set_health(short, Health::Stopped);
+            mark(host, short, MemberState::Stopped);
+        }
+        let mut checks = Vec::new();
+        let mut doubted = Vec::new();
+        for member in members.all().filter(|it| self.doubts.contains(&it.tag)) {
+            if !matches!(member.health, Health::Alive | Health::CutOff) {
+                continue;
+            }
+            // Mark a newly discovered member as suspect at once: the doubt may be very old.
+            if member.heard_at.is_none() && now < member.known_since + member.card.timeout_ms / 2 {
+                mark(host, member.short, MemberState::Suspect);
+            }
+            checks.push((member.callee(), Purpose::Check));
+            doubted.push(member.short);
+        }
+        doubted.into_iter().for_each(|short| members.set_health(short, Health::Doubted));
+        checks
+    }
+
+    /// A member whose relay has left or changed has not been silent, so it is not cut off.
+    fn read_relays(&self, members: &mut Members) {
+        members.read_relays(&self.own.card().relays);
+        members.connect();
+    }
+
+    fn choose_relay(&mut self, members: &mut Members) {
+        if self.own.choose_relay(members) {
+            self.read_relays(members);
+        }
+    }
+
+    /// Starts to judge the members whose cards are missing. Call this when no pull is under way.
+    pub(super) fn meet_cardless(&self, view: &View, members: &mut Members, now: u64) {
+        self.cardless.meet(view, members, |_| true, now);
+    }
+
+    /// Records that a member has taken part in a round without a gossiper.
+    pub(super) fn on_plain_round(&mut self, member: ShortId) {
+        self.cardless.on_plain_round(member);
+    }
+
+    /// Writes this host's card if that has changed, or to refute a doubt.
+    pub(super) fn publish(&mut self, host: &mut Host) {
+        let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(host.data.own()));
+        self.own.publish(host, is_doubted);
+    }
+
+    pub(super) fn check_own_card(&self, host: &mut Host) {
+        self.own.check(host);
+    }
+}
+
+// What the calls show.
+impl Detector {
+    /// Records that a member has answered a call to `called`. Returns whether its address changes.
+    pub(super) fn on_answer(
+        &self,
+        host: &mut Host,
+        members: &mut Members,
+        short: ShortId,
+        called: &Callee,
+        now: u64,
+    ) -> bool {
+        let Some(member) = members.get(short) else { return false };
+        if member.health == Health::Failed && called.trip_ms > called.patience_ms() {
+            return false;
+        }
+        let was_direct = member.is_direct();
+        let has_moved = members.on_answer(short, called, now);
+        self.on_sign_of_life(host, members, short, now);
+        if !was_direct {
+            members.connect();
+        }
+        has_moved
+    }
+
+    pub(super) fn on_sign_of_life(
+        &self,
+        host: &mut Host,
+        members: &mut Members,
+        short: ShortId,
+        now: u64,
+    ) {
+        let Some(member) = members.get_mut(short) else { return };
+        member.heard_at = Some(now);
+        match member.health {
+            Health::Alive | Health::Cleared => {}
+            // It still answers for a moment. If it returns, it writes a new card.
+            Health::Stopped => return,
+            Health::CutOff | Health::Doubted | Health::Failed => {
+                let is_doubted = self.doubts.contains(&member.tag);
+                members.set_health(short, if is_doubted { Health::Cleared } else { Health::Alive });
+                members.connect();
+            }
+        }
+        mark(host, short, MemberState::Alive);
+    }
+
+    /// Records that a call has had no answer.
+    pub(super) fn on_silence(
+        &mut self,
+        host: &mut Host,
+        members: &mut Members,
+        call: &Call,
+        now: u64,
+    ) -> NewCalls {
+        let is_evidence = !matches!(call.purpose, Purpose::Challenge | Purpose::Knock);
+        if !is_evidence || !is_needed(members, call) {
+            return Vec::new();
+        }
+        let Some(short) = call.callee.member else { return Vec::new() };
+        let Some(member) = members.get_mut(short) else { return Vec::new() };
+        member.route.on_silence(call.started);
+        if member.is_direct() || member.health == Health::Stopped {
+            return Vec::new();
+        }
+        if member.health == Health::Failed {
+            // Publish the doubt again if no card has it, as its first publisher may have left. New
+            // hosts must still see the doubt, and so must the member, to refute it when it returns.
+            self.add_doubt(member.tag);
+            return Vec::new();
+        }
+        let mut lost = members.connect();
+        let mut calls = Vec::new();
+        if call.purpose == Purpose::Check {
+            members.set_health(short, Health::Failed);
+            mark(host, short, MemberState::Failed);
+        } else {
+            calls = self.judge_silence(members, short, call, now);
+        }
+        lost.extend(members.connect());
+        lost.retain(|other| *other != short);
+        calls.extend(cut_off(members, lost));
+        self.choose_relay(members);
+        calls
+    }
+
+    /// Decides what follows from a silent call that was no check.
+    fn judge_silence(
+        &mut self,
+        members: &mut Members,
+        short: ShortId,
+        call: &Call,
+        now: u64,
+    ) -> NewCalls {
+        // A member that is not known to be alive needs a sign of life, even if it is relayed.
+        if members.is_relayed(short) && call.purpose != Purpose::Recall {
+            // Only a broken route makes a host look for the member's address.
+            if let Some(member) = members.get_mut(short) {
+                member.route = Route::new(&member.card.address);
+            }
+            return Vec::new();
+        }
+        let Some(member) = members.get(short) else { return Vec::new() };
+        if member.heard_at > Some(call.started) {
+            self.own.miss(members, member, now);
+        }
+        let early = call.started + member.card.timeout_ms / EARLY_PARTS;
+        if member.health.is_in_doubt() || member.heard_at > Some(early) {
+            return Vec::new();
+        }
+        // If the member refutes the doubt, the ping shows whether this host can call it.
+        let calls = [(member.callee(), Purpose::Check), (member.callee(), Purpose::Ping)];
+        self.doubt(members, short);
+        calls.into()
+    }
+
+    /// Publishes the doubt about a member whose check has begun. A member without a sound neighbour
+    /// needs none, because it names a new relay anyway.
+    pub(super) fn on_check(&mut self, members: &mut Members, short: ShortId) {
+        if members.get(short).is_some_and(|it| !members.is_stranded(short, &it.card)) {
+            self.doubt(members, short);
+        }
+    }
+
+    fn doubt(&mut self, members: &mut Members, short: ShortId) {
+        let Some(tag) = members.get(short).map(|member| member.tag) else { return };
+        if !self.doubts.contains(&tag) {
+            self.own.make_room_for_doubt(members);
+            self.add_doubt(tag);
+        }
+        members.set_health(short, Health::Doubted);
+    }
+
+    /// Adds a doubt to this host's card, unless some card has it.
+    fn add_doubt(&mut self, tag: Tag) {
+        if !self.doubts.contains(&tag) && self.own.add_doubt(tag) {
+            self.doubts.insert(tag);
+        }
+    }
+}
+
+/// Starts to check the members that have `lost` their chains. They usually name other relays before
+/// the first attempt of the check.
+fn cut_off(members: &mut Members, lost: Vec<ShortId>) -> NewCalls {
+    let mut checks = Vec::new();
+    for short in lost {
+        if let Some(member) = members.undoubted(short) {
+            checks.push((member.callee(), Purpose::Check));
+            members.set_health(short, Health::CutOff);
+        }
+    }
+    checks
+}
+
+/// Handles a member with a new version that is not marked as alive. Returns a call, because a
+/// version that has only just arrived may still be old.
+fn prove(host: &mut Host, members: &Members, short: ShortId) -> Option<(Callee, Purpose)> {
+    let member = members.get(short)?;
+    if member.heard_at.is_some() && member.health == Health::Alive {
+        mark(host, short, MemberState::Alive);
+    }
+    let needs_witness = member.heard_at.is_none() && members.neighbours().has_any(short);
+    if member.health == Health::Failed || needs_witness {
+        Some((member.callee(), Purpose::Recall))
+    } else if members.is_relayed(short) {
+        None
+    } else {
+        Some((member.callee(), Purpose::Ping))
+    }
+}
+
+/// Whether a call is still needed. A sign of life ends a `Check` and a `Recall`.
+pub(super) fn is_needed(members: &Members, call: &Call) -> bool {
+    if !call.purpose.is_for_suspect() {
+        return true;
+    }
+    let Some(member) = call.callee.member.and_then(|it| members.get(it)) else { return false };
+    if call.purpose == Purpose::Check {
+        member.health.is_in_doubt() && member.heard_at <= Some(call.started)
+    } else {
+        member.health == Health::Failed || member.heard_at.is_none()
+    }
+}
+
+/// Whether only a witness may be able to tell that a member is alive, and none just has.
+pub(super) fn needs_witness(members: &Members, short: ShortId, now: u64) -> bool {
+    let Some(member) = members.get(short) else { return false };
+    let is_stale = |heard_at| heard_at + member.card.timeout_ms / EARLY_PARTS <= now;
+    !member.is_direct() && !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
+}
+
+/// What this host can say as a witness: the time since a member's last answer. The neighbours of a
+/// relayed member would have doubted it within its failure timeout.
+pub(super) fn silence_ms(members: &Members, short: ShortId, now: u64) -> Option<u64> {
+    let member = members.get(short)?;
+    if members.is_relayed(short) {
+        return Some(member.card.timeout_ms);
+    }
+    Some(now - member.route.answered_at()?)
+}

@@ -1,0 +1,107 @@
+//! What a host knows of one other member that has a gossiper.
+
+use crate::gossiper::calls::Callee;
+use crate::gossiper::card::{Card, Tag, tag_of};
+use crate::gossiper::config::transfer_ms;
+use crate::gossiper::route::Route;
+use crate::ground::membership::MemberState;
+use crate::host::Host;
+use crate::maps::copy::Replica;
+use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::short::ShortId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Health {
+    Alive,
+    /// The member's chain of [relays](super::relays) has broken, but no card has a doubt about it.
+    CutOff,
+    Doubted,
+    /// The member was doubted, but has since shown a sign of life without writing a new version.
+    Cleared,
+    Failed,
+    Stopped,
+}
+
+impl Health {
+    pub(super) const fn is_live(self) -> bool {
+        !matches!(self, Health::Failed | Health::Stopped)
+    }
+
+    pub(super) const fn is_undoubted(self) -> bool {
+        matches!(self, Health::Alive | Health::Cleared)
+    }
+
+    /// Whether the member fails unless it passes a check.
+    pub(super) const fn is_in_doubt(self) -> bool {
+        matches!(self, Health::CutOff | Health::Doubted)
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Member {
+    pub(super) short: ShortId,
+    pub(super) card: Card,
+    pub(super) tag: Tag,
+    pub(super) health: Health,
+    pub(super) known_since: u64,
+    /// The generation and the newest version that its map was then known to have.
+    pub(super) first_horizon: (u64, u64),
+    /// The time of its last sign of life: an answer, also to a witness, or a new version.
+    pub(super) heard_at: Option<u64>,
+    pub(super) route: Route,
+    /// Until this time, the member gets no ping because another one is slow to answer.
+    pub(super) spared_until: u64,
+}
+
+impl Member {
+    pub(super) fn new(short: ShortId, card: Card, copy: &Replica, known_since: u64) -> Self {
+        Member {
+            short,
+            route: Route::new(&card.address),
+            card,
+            tag: tag_of(copy),
+            health: Health::Alive,
+            known_since,
+            first_horizon: (copy.generation, copy.horizon),
+            heard_at: None,
+            spared_until: 0,
+        }
+    }
+
+    pub(super) fn callee(&self) -> Callee {
+        Callee {
+            address: self.route.address().into(),
+            member: Some(self.short),
+            timeout_ms: self.card.timeout_ms,
+            trip_ms: self.route.trip_ms().max(transfer_ms(MIN_BUDGET, self.card.bytes_per_second)),
+        }
+    }
+
+    /// Whether the member has answered this host, and has not been silent for a whole call since.
+    pub(super) const fn is_direct(&self) -> bool {
+        self.route.answered_at().is_some()
+    }
+
+    /// Takes a new version of the member's map, which has `card`.
+    pub(super) fn on_version(&mut self, card: Card, copy: &Replica, now: u64) {
+        // The host marks a new generation as alive, like a new member.
+        let has_failed = copy.extras.member_state == MemberState::Failed;
+        let has_returned = !self.health.is_live() && !has_failed;
+        if self.card.address != card.address || has_returned {
+            self.route = Route::new(&card.address);
+        }
+        if !has_failed {
+            self.health = Health::Alive;
+            self.heard_at = Some(now);
+        }
+        self.card = card;
+        self.tag = tag_of(copy);
+    }
+}
+
+/// Sets the state that the program sees for a member.
+pub(super) fn mark(host: &mut Host, short: ShortId, state: MemberState) {
+    if let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone()) {
+        host.mark(&id, state);
+    }
+}

@@ -1,0 +1,128 @@
+//! The card of this host: what goes onto it, and when it is published.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+use crate::gossiper::card::{Card, MAX_DOUBTS, MAX_RELAYS, Tag, card_of};
+use crate::gossiper::config::Pace;
+use crate::gossiper::member::Member;
+use crate::gossiper::members::Members;
+use crate::gossiper::problem::Problem;
+use crate::ground::membership::Status;
+use crate::host::Host;
+use crate::wire::short::ShortId;
+
+#[derive(Debug)]
+pub(super) struct OwnCard {
+    card: Card,
+    /// The card that this host has last published, and the host's generation at that time.
+    published: Option<(Card, u64)>,
+    /// The time from which another miss may replace the one on the card.
+    miss_ends_at: u64,
+}
+
+impl OwnCard {
+    pub(super) fn new(address: Vec<u8>, pace: &Pace) -> Self {
+        let Pace { timeout_ms, bytes_per_second, .. } = *pace;
+        let card = Card { address, timeout_ms, bytes_per_second, ..Card::default() };
+        OwnCard { card, published: None, miss_ends_at: 0 }
+    }
+
+    pub(super) const fn card(&self) -> &Card {
+        &self.card
+    }
+
+    /// Writes the card if it has changed, or if the host `must_refute` a doubt. A host that cannot
+    /// write tries again at the next call.
+    pub(super) fn publish(&mut self, host: &mut Host, must_refute: bool) {
+        let own = host.data.own();
+        let generation = own.generation;
+        let is_current =
+            self.published.as_ref().is_some_and(|it| (&it.0, it.1) == (&self.card, generation));
+        if is_current && !must_refute || own.status != Status::Present || host.has_stopped {
+            return;
+        }
+        match host.set_card(self.card.to_string().as_bytes()) {
+            Ok(_) => self.published = Some((self.card.clone(), generation)),
+            Err(error) => Problem::CannotPublish(error).report(host),
+        }
+    }
+
+    /// Warns if another gossiper has replaced the card.
+    pub(super) fn check(&self, host: &mut Host) {
+        if self.published.is_some()
+            && let Some(card) = card_of(host.view(), host.data.own())
+            && card.address != self.card.address
+        {
+            Problem::SecondGossiper(&card.address).report(host);
+        }
+    }
+
+    /// Removes the doubts and the miss that have been answered.
+    pub(super) fn prune(&mut self, members: &Members) {
+        self.card.doubts.retain(|tag| members.all().any(|member| member.tag == *tag));
+        let is_missed =
+            |it: &Member| it.health.is_live() && !it.is_direct() && !members.is_relayed(it.short);
+        self.card.misses.take_if(|tag| {
+            !members.all().any(|it| it.card.miss_tag(it.short) == *tag && is_missed(it))
+        });
+    }
+
+    /// Adds a doubt, if the card has room. Returns whether it has.
+    pub(super) fn add_doubt(&mut self, tag: Tag) -> bool {
+        let has_room = self.card.doubts.len() < MAX_DOUBTS;
+        if has_room {
+            self.card.doubts.push(tag);
+        }
+        has_room
+    }
+
+    /// Removes the oldest doubt from a full card, unless it concerns a live member.
+    pub(super) fn make_room_for_doubt(&mut self, members: &Members) {
+        let is_open = |tag| members.all().any(|it| it.tag == tag && it.health.is_live());
+        if self.card.doubts.len() == MAX_DOUBTS && !is_open(self.card.doubts[0]) {
+            self.card.doubts.remove(0);
+        }
+    }
+
+    /// Records that this host cannot call a live member. Such a member is of no use as a relay.
+    pub(super) fn miss(&mut self, members: &Members, member: &Member, now: u64) {
+        self.card.relays.retain(|relay| *relay != member.short);
+        let tag = member.card.miss_tag(member.short);
+        let has_room = self.card.misses.is_none() || self.miss_ends_at <= now;
+        if has_room && !is_on_a_card(members, tag) {
+            self.card.misses = Some(tag);
+            self.miss_ends_at = now + member.card.timeout_ms;
+        }
+    }
+
+    /// Names a further relay if a member misses this host, or if all neighbours are in doubt.
+    /// Returns whether it has.
+    pub(super) fn choose_relay(&mut self, members: &Members) -> bool {
+        let is_missed = is_on_a_card(members, self.card.miss_tag(members.own()));
+        if !is_missed && !members.is_stranded(members.own(), &self.card) {
+            return false;
+        }
+        let Some(relay) = best_relay(members) else { return false };
+        let relays = &mut self.card.relays;
+        relays.retain(|it| members.undoubted(*it).is_some());
+        if relays.len() == MAX_RELAYS {
+            relays.remove(0);
+        }
+        relays.push(relay);
+        true
+    }
+}
+
+fn is_on_a_card(members: &Members, miss: Tag) -> bool {
+    members.all().any(|it| it.card.misses == Some(miss) && it.health.is_live())
+}
+
+/// Picks the member that has answered last. It prefers one without relays, which all can call.
+fn best_relay(members: &Members) -> Option<ShortId> {
+    let is_fit = |it: &&Member| {
+        it.health.is_undoubted() && it.is_direct() && !members.is_neighbour(it.short)
+    };
+    let fit = members.all().filter(is_fit);
+    Some(fit.max_by_key(|it| (it.card.relays.is_empty(), it.route.answered_at()))?.short)
+}

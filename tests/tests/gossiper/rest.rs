@@ -1,0 +1,203 @@
+//! On any network, an idle cluster comes to rest, passes a write on at once, and notices a death.
+
+use std::collections::BTreeSet;
+
+use fastrand::Rng;
+use plasmid_core::Config;
+use plasmid_tests::datagrams::{Member, name, options};
+use plasmid_tests::search;
+
+use super::{
+    Cluster, NOBODY, VERDICT_MS, calls_to, cluster, has_failed, is_alive, join, seeds, set,
+    stay_alive,
+};
+
+/// Starts public servers, which are the seeds, and then devices behind NAT.
+fn fleet(seed: u64, servers: usize, devices: usize, bytes_per_second: u64) -> Cluster {
+    let mut net = cluster(seed, servers);
+    let rng = &mut Rng::with_seed(seed);
+    for at in servers..servers + devices {
+        net.link(at).has_nat = true;
+        join(&mut net, |it| {
+            it.address = name(NOBODY);
+            it.seeds = Vec::from_iter((0..servers.min(3)).map(name));
+            it.bytes_per_second = bytes_per_second;
+        });
+        net.run(rng.u64(..300));
+    }
+    net
+}
+
+fn versions(net: &Cluster) -> Vec<u64> {
+    let version = |it: &Member| it.host.participant(it.host.id()).expect("itself").max_version();
+    net.processes.iter().map(version).collect()
+}
+
+/// Checks that no card changes for a minute. Returns what each member sends in a second.
+#[track_caller]
+fn rest(net: &mut Cluster) -> Vec<u64> {
+    let before = versions(net);
+    net.sent.fill(0);
+    stay_alive(net, 0, 60_000);
+    assert_eq!(versions(net), before, "cards have changed");
+    net.sent.iter().map(|bytes| bytes / 60).collect()
+}
+
+/// Checks that a death is noticed in time, and that it fails no other member.
+#[track_caller]
+fn expect_verdict(net: &mut Cluster, dead: &[usize], ms: u64) {
+    dead.iter().for_each(|at| net.stop(*at));
+    let living = Vec::from_iter(net.running());
+    net.watch(ms, |at, member| {
+        for id in &living {
+            assert!(is_alive(*id)(member), "{id} has failed at {at}");
+        }
+    });
+    for id in dead {
+        net.until(0, has_failed(*id)).expect("a verdict");
+    }
+}
+
+search!(a_fleet_behind_nat_comes_to_rest, quick: 6, long: 60);
+fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let servers = [1, 1, 2, 3, 45][rng.usize(..5)];
+        let devices = if servers > 3 { rng.usize(1..10) } else { rng.usize(2..40) };
+        let limit = if rng.u8(..4) == 0 { 1_000 } else { 0 };
+        println!("{servers} servers, and {devices} devices with the limit {limit}");
+        let net = &mut fleet(seed, servers, devices, limit);
+        net.run(120_000);
+
+        let sent = rest(net);
+        let by_servers: u64 = sent[..servers].iter().sum();
+        assert!(by_servers <= (400 * servers + 250 * devices) as u64, "{sent:?}");
+        assert!(sent[servers..].iter().all(|bytes| *bytes < 500), "{sent:?}");
+
+        let writer = rng.usize(servers..servers + devices);
+        set(net, writer, "news", b"1");
+        // Among many servers, a push can miss one.
+        let max_ms = if servers <= 3 { 40 } else { 3_000 };
+        net.until(max_ms, |it| it.get(writer, "news").is_some()).expect("the write");
+
+        net.loss = Box::new(move |_, _| if limit == 0 { 0.1 } else { 0.0 });
+        net.run(rng.u64(..10_000));
+        let mut dead = vec![rng.usize(servers..servers + devices)];
+        if servers > 1 && rng.bool() {
+            dead.push(rng.usize(..servers));
+        }
+        // The limit raises the failure timeout to 12 s, and a full link delays the checks.
+        expect_verdict(net, &dead, VERDICT_MS + 5 * limit);
+    });
+}
+
+/// The members that the first one reaches over `links`, if the member `dead` passes nothing on.
+fn reached(links: &BTreeSet<(usize, usize)>, first: usize, dead: usize) -> BTreeSet<usize> {
+    let mut reached = BTreeSet::from([first]);
+    while let Some((_, next)) =
+        links.iter().find(|(a, b)| reached.contains(a) && !reached.contains(b) && *b != dead)
+    {
+        reached.insert(*next);
+    }
+    reached
+}
+
+search!(a_cluster_with_few_links_comes_to_rest, quick: 6, long: 100);
+fn a_cluster_with_few_links_comes_to_rest(runs: u64) {
+    seeds(runs, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let count = rng.usize(3..12);
+        // A tree, which can be a chain, and some further links.
+        let span = [1, 3, count][rng.usize(..3)];
+        let mut pairs =
+            Vec::from_iter((1..count).map(|at| (at, rng.usize(at.saturating_sub(span)..at))));
+        for _ in 0..[0, 2, count * count][rng.usize(..3)] {
+            pairs.push((rng.usize(..count), rng.usize(..count)));
+        }
+        let links = BTreeSet::from_iter(pairs.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]));
+        let net = &mut cluster(seed, count);
+        let open = links.clone();
+        net.loss = Box::new(move |from, to| f64::from(!open.contains(&(from, to))));
+        stay_alive(net, 0, 240_000);
+
+        let sent = rest(net);
+        assert!(sent.iter().sum::<u64>() <= 650 * count as u64, "{sent:?} on {links:?}");
+
+        let dead = rng.usize(..count);
+        net.stop(dead);
+        net.run(VERDICT_MS);
+        for at in net.running() {
+            let reached = reached(&links, at, dead);
+            for id in 0..count {
+                let has_failed = has_failed(id)(&net.processes[at]);
+                assert_eq!(has_failed, !reached.contains(&id), "{id} at {at} on {links:?}");
+            }
+        }
+        net.pump(dead);
+        net.until(2 * VERDICT_MS, |it| it.host.others_alive() + 1 == count).expect("a return");
+    });
+}
+
+#[test]
+fn devices_that_write_all_the_time_stop_calling_each_other() {
+    let net = &mut fleet(1, 1, 10, 0);
+    let mut stray_calls = 0;
+    for step in 0..600 {
+        (1..=10).for_each(|at| set(net, at, "load", &name(step)));
+        let calls = calls_to(net, NOBODY, 100);
+        stray_calls += if step < 300 { 0 } else { calls };
+    }
+    assert!(stray_calls <= 10 * 30 / 5, "{stray_calls} calls");
+}
+
+#[test]
+fn a_device_that_dies_while_it_writes_is_noticed_in_time() {
+    seeds(20, |seed| {
+        let net = &mut fleet(seed, 1, 5, 0);
+        net.run(60_000);
+        net.loss = Box::new(|_, _| 0.1);
+        for step in 0..100 + seed as usize % 100 {
+            set(net, 5, "load", &name(step));
+            net.run(10);
+        }
+        expect_verdict(net, &[5], VERDICT_MS);
+    });
+}
+
+#[test]
+fn a_fleet_comes_to_rest_again_after_its_server_was_away() {
+    seeds(9, |seed| {
+        let net = &mut fleet(seed, 1, 20, 0);
+        net.run(60_000);
+        if seed % 3 == 0 {
+            net.processes[0].host.leave().expect("a present host");
+            net.pump(0);
+            net.run(100);
+        }
+        net.stop(0);
+        let away_ms = [1_000, 7_000, 60_000][seed as usize / 3 % 3];
+        net.run(away_ms);
+        if seed % 3 < 2 {
+            net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+        }
+        net.pump(0);
+        net.run(VERDICT_MS);
+        stay_alive(net, 0, 60_000);
+        assert!(rest(net)[1..].iter().all(|bytes| *bytes < 500));
+    });
+}
+
+#[test]
+fn a_pause_or_a_partition_leaves_no_further_traffic_behind() {
+    seeds(4, |seed| {
+        let net = &mut cluster(seed, 12);
+        let before: u64 = rest(net).iter().sum();
+        let cut = [1, 6][seed as usize % 2];
+        net.loss = Box::new(move |from, to| f64::from((from < cut) != (to < cut)));
+        net.run([7_000, 40_000][seed as usize / 2 % 2]);
+        net.loss = Box::new(|_, _| 0.0);
+        net.run(60_000);
+        let after: u64 = rest(net).iter().sum();
+        assert!(after <= before * 11 / 10, "{after} bytes, not {before}");
+    });
+}
