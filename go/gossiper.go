@@ -23,7 +23,7 @@ const maxSeeds = 1024
 type GossiperOptions struct {
 	// Address is where the other members reach this one: any bytes that the program can send to.
 	Address string
-	// Seeds are addresses at which members may be found. One is enough, and it may be the own one.
+	// Seeds are addresses at which members may be found. Give all members the same two or three.
 	Seeds []string
 	// Budget is the maximum size of a datagram. It must be the same for all members. The default is
 	// [DatagramBytes].

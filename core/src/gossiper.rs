@@ -297,7 +297,8 @@ impl Gossiper {
     /// waits for its failed members and its silent seeds, because it may itself be cut off. If it
     /// has left, it waits for its stopped members too.
     pub fn has_left(&self, host: &Host) -> bool {
-        let is_last = self.is_alone(host)
+        let is_last = self.members.live().is_empty()
+            && self.detector.due(host).is_none()
             && (host.has_stopped || !self.is_searching(host))
             && !company::must_await_absent(host, &self.members, &self.seeds);
         !stays(host)
@@ -314,17 +315,11 @@ impl Gossiper {
         }
     }
 
-    /// Whether the host has no live member, and no card that it has yet to read.
-    fn is_alone(&self, host: &Host) -> bool {
-        self.members.live().is_empty() && self.detector.due(host).is_none()
-    }
-
     /// Whether the host may still discover members through its seed addresses.
     fn is_searching(&self, host: &Host) -> bool {
         let may_join = |peer| company::may_become_member(host, peer, self.is_ready());
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
-        self.calls.is_searching()
-            || self.catch_up.is_pulling()
+        self.is_pulling()
             || !self.seeds.are_tried()
             || self.members.live().is_empty() && heard.any(may_join)
     }
@@ -343,6 +338,10 @@ impl Gossiper {
                 self.call(callee, Purpose::Confirm);
             }
         }
+    }
+
+    pub(crate) fn is_out_of_reach(&self, member: ShortId) -> bool {
+        self.members.undoubted(member).is_some() && !self.members.is_callable(member)
     }
 
     fn tick(&mut self, host: &mut Host, now: Duration) {
@@ -413,7 +412,7 @@ impl Gossiper {
         let is_loading = !self.is_ready() && self.catch_up.is_pull_flowing(self.now);
         match call {
             Some(call) => self.on_answer(host, call, message.sender.short),
-            None => self.replier().on_request(host, message, is_loading, &mut terms),
+            None => self.replier().on_request(host, arrival, is_loading, &mut terms),
         }
         if arrival.has_proven_source() {
             // A short answer would leave no room for a reply, such as an objection to its value.
@@ -446,9 +445,21 @@ impl Gossiper {
             } else {
                 self.pull_again(arrival, reply_len > 0);
             }
-        } else if arrival.has_more(&answer, self.readiness.is_loading(self.now)) {
+        } else if self.needs_pull(arrival, &answer) {
             self.pull_again(arrival, reply_len > 0);
         }
+    }
+
+    /// Whether to call the sender of a message for its updates, or for the proof of readiness.
+    fn needs_pull(&self, arrival: &Arrival<'_>, answer: &Answer) -> bool {
+        let is_loading = self.readiness.is_loading(self.now);
+        arrival.has_more(answer, is_loading)
+            || is_loading && arrival.is_ready_members_round() && !self.is_pulling()
+    }
+
+    /// Whether a first round with a seed or a pull is under way.
+    fn is_pulling(&self) -> bool {
+        self.calls.is_searching() || self.catch_up.is_pulling()
     }
 
     fn channels<'a>(
@@ -606,7 +617,7 @@ impl Gossiper {
         }
         self.start_waiting_pull();
         if is_round_due {
-            if !self.calls.is_searching() && !self.catch_up.is_pulling() {
+            if !self.is_pulling() {
                 self.detector.meet_cardless(host.view(), &mut self.members, self.now);
             }
             self.start_rounds(host);
@@ -688,7 +699,8 @@ impl Gossiper {
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = |time| self.members.have_arrived(host.view(), time);
-        self.readiness.update(has_searched, has_maps, self.is_alone(host), self.now);
+        let has_source = self.members.has_source() || self.detector.due(host).is_some();
+        self.readiness.update(has_searched, has_maps, has_source, self.now);
     }
 
     /// Starts the calls of one interval.

@@ -49,6 +49,11 @@ pub use crate::wire::scope::Scope;
 
 #[doc(hidden)]
 impl Host {
+    /// Like [`conflicts`](Host::conflicts), without those that an earlier process can explain.
+    pub const fn live_conflicts(&self) -> u64 {
+        self.identity.live_conflicts()
+    }
+
     // The life of a node.
 
     /// Whether `now` is so long before this host's start that, with this clock, the host would
@@ -514,6 +519,11 @@ impl Gossiper {
     /// Whether a closed host still has to tell its members that it has stopped.
     pub fn is_stopping(&self, host: &Host) -> bool {
         host.has_stopped && self.is_in_last_moments(host)
+    }
+
+    /// Whether this host has found that it cannot call a live member.
+    pub fn cannot_call(&self, member: ShortId) -> bool {
+        self.is_out_of_reach(member)
     }
 
     /// Takes the confirmation in the last received datagram.

@@ -8,7 +8,7 @@ namespace plasmid {
 
 /// The options of a Gossiper. A time of zero selects the default of plasmid_gossiper_options.
 struct GossiperOptions {
-  /// Addresses at which members may be found. One is enough, and it may be the own address.
+  /// Addresses at which members may be found. Give all members the same two or three.
   std::vector<std::string> seeds{};
   /// The maximum size of a datagram. It must be the same for all members.
   std::size_t budget = datagram_bytes;

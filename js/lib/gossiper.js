@@ -15,8 +15,8 @@ const NUMBERS = ['budget', 'interval', 'bytesPerSecond', 'failureTimeout', 'evic
  * The options of a `Gossiper`. Times are in milliseconds.
  * @typedef {object} GossiperOptions
  * @property {Word} address Where the other members reach this one.
- * @property {Word[]} [seeds] Addresses at which members may be found. One is enough, and it may be
- *   the own address.
+ * @property {Word[]} [seeds] Addresses at which members may be found. Give all members the same
+ *   two or three.
  * @property {number} [budget] The maximum size of a datagram. It must be the same for all members.
  *   Default: 1,200 bytes.
  * @property {number} [interval] The time between two rounds that this member starts, from 10 ms to

@@ -244,6 +244,8 @@ impl Gossiper {
             }
         })?;
         self.core.confirm(ticket, count, &members);
+        members.retain(|member| self.core.cannot_call(*member));
+        self.host.receipts().out_of_reach = members;
         Ok(count > 0)
     }
 

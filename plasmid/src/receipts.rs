@@ -8,7 +8,7 @@ pub(crate) mod goal;
 pub(crate) mod quorum;
 pub(crate) mod waiters;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Status};
@@ -77,6 +77,8 @@ pub(crate) struct Receipts {
     orphaned: u64,
     /// The machine of this host's node, as in its *card*: what a node gossips about itself.
     pub(crate) machine: Option<String>,
+    /// The members that a wait needs, but that the host's gossiper cannot call.
+    pub(crate) out_of_reach: BTreeSet<ShortId>,
 }
 
 impl Receipts {

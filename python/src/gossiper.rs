@@ -33,7 +33,7 @@ use crate::threads::{HostHandle, Locked};
 ///
 /// - `host`: a host without a node, and without another gossiper.
 /// - `address`: where the other members reach this one.
-/// - `seeds`: addresses at which members may be found. One is enough, and it may be the own one.
+/// - `seeds`: addresses at which members may be found. Give all members the same two or three.
 /// - `budget`: the maximum size of a datagram. It must be the same for all members.
 /// - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
 /// - `bytes_per_second`: the most that this member sends on average, and about the most that the

@@ -120,7 +120,7 @@ impl HostOwner {
     /// new since the last call.
     fn new_warnings(&self, host: &core::Host) -> [Option<String>; 2] {
         let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
-        let (conflicts, refusals) = (host.conflicts(), host.shared_refusals());
+        let (conflicts, refusals) = (host.live_conflicts(), host.shared_refusals());
         let mut conflict = None;
         // A node reports a conflict in its own log.
         if conflicts > warned.conflicts && self.node.is_none() {

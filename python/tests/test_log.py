@@ -63,6 +63,19 @@ def test_a_duplicate_id_is_reported(caplog: pytest.LogCaptureFixture) -> None:
     assert caplog.messages == [f"host 'twin': {DUPLICATE_ID}"]
 
 
+def test_an_earlier_process_with_a_later_clock_is_no_duplicate(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    server = plasmid.Host("server")
+    for boot, generation in enumerate([2 << 32, 1 << 32]):
+        device = plasmid.Host("device", generation=generation)
+        device["boot"] = boot
+        exchange(device, server)
+        exchange(device, server)
+    assert server.get("boot", participant="device") == "1"
+    assert caplog.messages == []
+
+
 def test_gossipers_report_a_duplicate_id_once_each(caplog: pytest.LogCaptureFixture) -> None:
     twins = {name: plasmid.Gossiper(plasmid.Host("twin"), name, seeds=["a", "b"]) for name in "ab"}
     start = int(time.time() * 1000)

@@ -43,6 +43,13 @@ impl Arrival<'_> {
             && view.copies.at(message.sender.short).is_none()
     }
 
+    /// Whether a ready gossiper starts a round with the message.
+    pub(super) fn is_ready_members_round(&self) -> bool {
+        self.message.kind == Kind::Syn
+            && Extensions::call(&self.message).is_some()
+            && Extensions::stage(&self.message) == Stage::Ready
+    }
+
     /// Whether the rest of a message is probably new. That of a regular round is often just what
     /// a running pull is bringing.
     pub(super) fn tells_of_news(&self) -> bool {

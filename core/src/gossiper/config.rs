@@ -25,7 +25,7 @@ pub const MAX_ADDRESS_BYTES: usize = 255;
 pub struct GossiperConfig {
     /// The address at which the other members reach this one.
     pub address: Vec<u8>,
-    /// Addresses at which members may be found. One is enough, and it may be the own address.
+    /// Addresses at which members may be found. Give all members the same two or three.
     pub seeds: Vec<Vec<u8>>,
     /// The maximum size of a datagram. It must be the same for all members. Default: 1,200 bytes.
     pub budget: usize,

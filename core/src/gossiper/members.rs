@@ -221,6 +221,12 @@ impl Members {
         self.live.partition_point(|other| *other < self.own)
     }
 
+    /// Whether some live member has answered, or was known at the start, as from a file. Any other
+    /// may have died at once, and a crash loop could bring such members for ever.
+    pub(super) fn has_source(&self) -> bool {
+        self.all().any(|it| it.health.is_live() && (it.is_direct() || it.known_since == 0))
+    }
+
     /// Whether the host has all that each live member had written when the host learned of it. A
     /// compaction can have replaced these writes. Only the members count that it knew at `time`.
     pub(super) fn have_arrived(&self, view: &View, time: u64) -> bool {
@@ -273,9 +279,11 @@ impl Members {
     }
 
     /// Warns if a member is alive well after its address has begun to lead to another host. That a
-    /// new process takes over the address of a dead one is normal.
+    /// new process takes over the address of a dead one is normal. So is a private address, if its
+    /// member has relays.
     pub(super) fn check_address(&mut self, host: &mut Host, short: ShortId) {
         if let Some(Member { route, card, heard_at: Some(heard_at), .. }) = self.all.get_mut(&short)
+            && card.relays.is_empty()
             && route.take_misleading(heard_at.saturating_sub(card.timeout_ms / 2))
             && let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone())
         {
@@ -335,9 +343,13 @@ impl Members {
         before.difference(&self.connected).copied().collect()
     }
 
-    /// Whether a member is live, and no card has an open doubt about it.
+    /// Whether a member is live, and somebody would newly doubt it if it died.
     fn is_sound(&self, short: ShortId) -> bool {
-        self.get(short).is_some_and(|it| it.health.is_live() && it.health != Health::Doubted)
+        self.get(short).is_some_and(|member| match member.health {
+            Health::Alive | Health::CutOff => true,
+            Health::Cleared => member.is_direct(),
+            Health::Doubted | Health::Failed | Health::Stopped => false,
+        })
     }
 
     /// Whether the owner of a card has relays, but no sound neighbour.

@@ -108,12 +108,13 @@ impl Readiness {
 
     /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have given
     /// their result. `has_maps` is whether the maps have arrived of the members that were known at
-    /// some time. A peer that is behind cannot show that.
+    /// some time. A peer that is behind cannot show that. `has_source` is whether there is a member
+    /// to catch up with.
     pub(super) fn update(
         &mut self,
         has_searched: bool,
         has_maps: impl Fn(u64) -> bool,
-        is_alone: bool,
+        has_source: bool,
         now: u64,
     ) {
         if self.left == 0 {
@@ -127,7 +128,7 @@ impl Readiness {
         } else if !has_searched {
             self.stage = Stage::Starting;
             self.unsure_at = now;
-        } else if self.founds_at() <= now && (is_alone || has_caught_up()) {
+        } else if self.founds_at() <= now && (!has_source || has_caught_up()) {
             self.stage = Stage::Ready;
             self.is_founder = true;
         } else {

@@ -15,9 +15,9 @@ use crate::gossiper::steps::stays;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 
 /// The parts that a reply concerns.
@@ -37,10 +37,11 @@ impl Replier<'_> {
     pub(super) fn on_request(
         &mut self,
         host: &Host,
-        message: &Message<'_>,
+        arrival: &Arrival<'_>,
         is_loading: bool,
         terms: &mut Terms,
     ) {
+        let message = &arrival.message;
         let section = Extensions::call(message);
         // A call to a member has reached another host, or has come back to this one.
         if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token }) = section
@@ -56,10 +57,7 @@ impl Replier<'_> {
             _ => None,
         };
         // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
-        let is_members_round = message.kind == Kind::Syn
-            && section.is_some()
-            && Extensions::stage(message) == Stage::Ready;
-        if !self.outlet.has_room_for_answer() || is_loading && is_members_round {
+        if !self.outlet.has_room_for_answer() || is_loading && arrival.is_ready_members_round() {
             terms.budget = 0;
             terms.full_budget = 0;
         }

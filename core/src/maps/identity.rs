@@ -61,6 +61,8 @@ enum RenewalReason {
 pub(crate) struct Identity {
     /// The number of messages that revealed a past or present twin.
     conflicts: u64,
+    /// The number of those that an earlier process with a later clock cannot explain.
+    live_conflicts: u64,
     /// The time when another process with this id last gave a sign of life.
     twin_at: u64,
     /// The highest (generation, version) of this participant in any received message.
@@ -84,6 +86,10 @@ pub(crate) struct Identity {
 impl Identity {
     pub(crate) const fn conflicts(&self) -> u64 {
         self.conflicts
+    }
+
+    pub(crate) const fn live_conflicts(&self) -> u64 {
+        self.live_conflicts
     }
 
     /// Whether peers ignore the updates of `own`, this host's map, until it has a new generation.
@@ -160,6 +166,11 @@ impl Identity {
         if shown.1 == EVICTED && shown.0 >= made.0 {
             self.handle_own_eviction(writer, shown.0.max(evicted.unwrap_or_default()));
         } else if is_twin || is_overtaken || is_forgotten {
+            // Until a peer accepts this process, a higher generation can be that of its predecessor.
+            let is_accepted = writer.map.acks.all(&writer.copies).any(|version| version > 0);
+            if is_twin || is_accepted || self.attempts > 0 {
+                self.live_conflicts += 1;
+            }
             self.conflict(writer);
         } else if let Some(generation) = evicted {
             self.handle_own_eviction(writer, generation);
@@ -319,7 +330,8 @@ impl Identity {
         let before = before.map_or(0, |copy| copy.generation);
         let generation = generation_above(writer, writer.own().generation.max(before))?;
         (writer.map.is_fenced, writer.map.sent) = Default::default();
-        *self = Identity { conflicts: self.conflicts, ..Identity::default() };
+        let Identity { conflicts, live_conflicts, .. } = *self;
+        *self = Identity { conflicts, live_conflicts, ..Identity::default() };
         writer.change(&OwnChange::Rename { id, generation });
         Ok(generation)
     }

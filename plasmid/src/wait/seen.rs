@@ -13,6 +13,9 @@ use crate::receipts::quorum::Quorum;
 use crate::receipts::waiters::Waiter;
 use crate::wait::objection::{exceeded, explain};
 
+/// The most members that an error names.
+const MAX_NAMES: usize = 5;
+
 impl Host {
     /// Waits until other hosts have received this host's data, so that the data outlives this
     /// process. Another thread must gossip meanwhile.
@@ -293,7 +296,34 @@ impl WaitSeen {
                 others.len()
             ),
         };
-        Ok(Error::TimedOut([vec![text], self.answers()?.objections].concat().join("; ")))
+        let mut parts = vec![text];
+        parts.extend(self.out_of_reach(&missing)?);
+        parts.extend(self.answers()?.objections);
+        Ok(Error::TimedOut(parts.join("; ")))
+    }
+
+    /// Returns a sentence about those `missing` members that the host's gossiper cannot call.
+    fn out_of_reach(&self, missing: &[Vec<u8>]) -> Result<Option<String>, Error> {
+        let mut names = Vec::new();
+        self.host.query(|host, receipts| {
+            for id in missing {
+                if receipts.out_of_reach.contains(&host.view().short_id(id)) {
+                    names.push(format!("'{}'", id.escape_ascii()));
+                }
+            }
+        })?;
+        if names.is_empty() {
+            return Ok(None);
+        }
+        if names.len() > MAX_NAMES {
+            let rest = names.split_off(MAX_NAMES).len();
+            names.push(format!("and {rest} more"));
+        }
+        Ok(Some(format!(
+            "this host cannot call {}, as when NAT or a firewall is in the way, and a member \
+             confirms only to its callers: wait for fewer `peers`, which pass the data on",
+            names.join(", ")
+        )))
     }
 }
 

@@ -110,6 +110,7 @@ fn a_restarted_seed_finds_its_cluster_among_dead_seeds(runs: u64) {
     seeds(runs, |seed| {
         let rng = &mut Rng::with_seed(seed);
         let net = &mut cluster(seed, rng.usize(2..10));
+        net.until(READY_MS, Member::is_ready).expect("a running cluster");
         let dead_seeds = [0, 2, 60][rng.usize(..3)];
         for at in 1..net.processes.len() {
             net.processes[at].skew_ms = rng.i64(0..5_000);

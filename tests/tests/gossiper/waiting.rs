@@ -326,3 +326,16 @@ fn a_member_has_every_key_up_to_the_version_that_it_has_acknowledged() {
         }
     });
 }
+
+#[test]
+fn a_wait_names_the_members_that_it_cannot_call() {
+    let net = &mut cluster(1);
+    net.loss = Box::new(|from, to| f64::from(from + to == 3 && from * to == 0));
+    net.run(60_000);
+    let host = net.processes[0].0.host().clone();
+    let waiting = host.begin_wait_seen_by(None, Quorum::default().all_peers()).expect("a wait");
+    net.pump(0);
+    net.run(3_000);
+    let text = waiting.timed_out().expect("no panic").to_string();
+    assert!(text.contains("this host cannot call 'h3', as when NAT"), "{text}");
+}

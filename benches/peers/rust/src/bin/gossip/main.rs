@@ -8,6 +8,7 @@ use crate::library::{Case, Library};
 use crate::ours::Plasmid;
 
 mod chitchat;
+mod fleet;
 mod foca;
 mod library;
 mod ours;
@@ -20,8 +21,8 @@ mod simulated {
 mod tables;
 
 const USUAL: Case = Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10 };
-const PARTS: [&str; 8] =
-    ["hosts", "loss", "budget", "delay", "transfer", "links", "steady", "guests"];
+const PARTS: [&str; 9] =
+    ["hosts", "loss", "budget", "delay", "transfer", "links", "steady", "guests", "nat"];
 const LIBRARIES: [&str; 3] = [Plasmid::NAME, Chitchat::NAME, Foca::NAME];
 
 /// Returns the cases of a part, or the single case `HOSTS,LOSS,BUDGET,DELAY`.
@@ -34,6 +35,7 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
         "links" => vec![Case { hosts: 2, ..USUAL }],
         "guests" => vec![Case { hosts: 6, delay_ms: 5, ..USUAL }],
+        "nat" => [31, 301].map(|hosts| Case { hosts, ..USUAL }).into(),
         "transfer" => {
             let all = [vec![USUAL], cases("loss")?, cases("budget")?, cases("delay")?].concat();
             all.into_iter().map(|case| Case { hosts: 2, ..case }).collect()
@@ -103,6 +105,10 @@ fn main() -> ExitCode {
             "guests" => {
                 tables::head(tables::GUESTS);
                 cases.into_iter().for_each(tables::guests);
+            }
+            "nat" => {
+                tables::head(tables::NAT);
+                cases.into_iter().for_each(tables::nat);
             }
             "links" => print_links(cases[0], &libraries),
             _ => print(&cases, &libraries, part == "transfer"),

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use plasmid_core::{Config, MemberState};
+use plasmid_core::{Config, GossiperConfig, MemberState};
 
 use crate::library::{Case, Library, NEWS, Store};
 use crate::simulated::datagrams::{Member, Process, options};
@@ -33,6 +33,10 @@ impl Plasmid {
         let mut options = options(at);
         options.budget = case.budget;
         options.bytes_per_second = bytes_per_second;
+        Plasmid::new(at, options, now_ms)
+    }
+
+    pub(crate) fn new(at: usize, options: GossiperConfig, now_ms: u64) -> Self {
         let mut member = Member::new(at, now_ms, Config::default(), options);
         member.host.set(b"up", b"1").expect("a small value");
         Plasmid { member, live: Cell::new(None) }

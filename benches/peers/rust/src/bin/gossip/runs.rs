@@ -59,11 +59,11 @@ fn metered<L, T>(
     (result, used)
 }
 
-fn seconds(ms: Option<u64>) -> f64 {
+pub(crate) fn seconds(ms: Option<u64>) -> f64 {
     ms.map_or(f64::INFINITY, |ms| ms as f64 / 1000.0)
 }
 
-fn network<L: Library>(case: Case, seed: u64) -> Network<L> {
+pub(crate) fn network<L: Library>(case: Case, seed: u64) -> Network<L> {
     let mut network = Network::new(seed);
     network.delay_ms = (case.delay_ms, case.delay_ms);
     network.loss = Box::new(move |_, _| f64::from(case.loss_percent) / 100.0);

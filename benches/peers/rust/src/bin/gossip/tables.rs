@@ -1,5 +1,6 @@
 //! Repeats the runs with several seeds, and prints their rows.
 
+use crate::fleet;
 use crate::library::{Case, Library, Line, Store};
 use crate::ours::Plasmid;
 use crate::runs::{self, Guest, Load, Run};
@@ -25,6 +26,16 @@ pub(crate) const STEADY: &[&str] =
 pub(crate) const LINKS: &[&str] = &["Link, kB/s", "Queue, ms", "State, KB", "Seconds", "Its KB"];
 
 pub(crate) const GUESTS: &[&str] = &["      The seventh member", "Median, s", "Nine in ten, s"];
+
+pub(crate) const NAT: &[&str] = &[
+    "                 Devices",
+    "At rest, s",
+    "Idle bytes/s",
+    "Server, for each",
+    "Write, s",
+    "Death, s",
+    "False failures",
+];
 
 const CASE: &[&str] = &["Hosts", "Loss, %", "Budget", "Delay, ms", " Library"];
 const TRANSFER_SEEDS: u64 = 5;
@@ -137,5 +148,23 @@ pub(crate) fn steady(case: Case) {
             }
             row::<Plasmid>(case, STEADY, &figures);
         }
+    }
+}
+
+pub(crate) fn nat(case: Case) {
+    let kinds =
+        [("public", false, 0), ("behind NAT", true, 0), ("behind NAT, 1,000 B/s", true, 1_000)];
+    for (name, has_nat, bytes_per_second) in kinds {
+        let run = fleet::run(case, has_nat, bytes_per_second);
+        let figures = [
+            name.into(),
+            shown(run.rest_s, 0),
+            shown(run.device_bytes, 0),
+            shown(run.server_bytes, 0),
+            shown(run.write_s, 2),
+            shown(run.death_s, 1),
+            run.false_failures.to_string(),
+        ];
+        row::<Plasmid>(case, NAT, &figures);
     }
 }
