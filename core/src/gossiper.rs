@@ -727,8 +727,8 @@ impl Gossiper {
             }
         }
         turn.is_looking = has_searched && self.calls.has_room(self.now);
-        let Gossiper { schedule, members, seeds, rng, now, .. } = self;
-        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
+        let Gossiper { schedule, members, seeds, catch_up, rng, now, .. } = self;
+        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, catch_up, rng, *now) {
             self.call(callee, purpose);
         }
     }

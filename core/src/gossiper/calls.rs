@@ -397,6 +397,11 @@ impl Calls {
         self.open.retain(is_needed);
     }
 
+    /// Whether a call to a member has had to be repeated.
+    pub(super) fn is_calling(&self, member: ShortId) -> bool {
+        self.open.iter().any(|call| call.callee.member == Some(member) && call.attempts > 1)
+    }
+
     pub(super) fn is_confirming(&self, member: ShortId) -> bool {
         self.open
             .iter()

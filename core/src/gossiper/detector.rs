@@ -265,7 +265,9 @@ impl Detector {
         let Some(member) = members.get(short) else { return Vec::new() };
         if member.heard_at > Some(call.started) {
             self.own.miss(members, member, now);
+            members.read_relays(&self.own.card().relays);
         }
+        let Some(member) = members.get(short) else { return Vec::new() };
         let early = call.started + member.card.timeout_ms / EARLY_PARTS;
         if member.health.is_in_doubt() || member.heard_at > Some(early) {
             return Vec::new();

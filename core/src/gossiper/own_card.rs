@@ -88,6 +88,13 @@ impl OwnCard {
     /// Records that this host cannot call a live member. Such a member is of no use as a relay.
     pub(super) fn miss(&mut self, members: &Members, member: &Member, now: u64) {
         self.card.relays.retain(|relay| *relay != member.short);
+        if !members.neighbours().has_any(members.own())
+            && is_hidden(members)
+            && let Some(relay) = best_relay(members)
+        {
+            self.card.relays.push(relay);
+            return;
+        }
         let tag = member.card.miss_tag(member.short);
         let has_room = self.card.misses.is_none() || self.miss_ends_at <= now;
         if has_room && !is_on_a_card(members, tag) {
@@ -112,6 +119,13 @@ impl OwnCard {
         relays.push(relay);
         true
     }
+}
+
+/// Whether the host cannot call most of the members that it has tried. Then they probably cannot
+/// call it either.
+fn is_hidden(members: &Members) -> bool {
+    let broken = members.all().filter(|it| it.health.is_live() && it.route.is_broken());
+    broken.count() >= members.all().filter(|it| it.is_direct()).count()
 }
 
 fn is_on_a_card(members: &Members, miss: Tag) -> bool {

@@ -66,9 +66,11 @@ pub(super) fn for_push(
     let neighbours = members.neighbours().of(members.own());
     let is_in_reach = |it: &ShortId| Some(*it) != source && members.is_in_reach(*it);
     let mut neighbours = Vec::from_iter(neighbours.filter(is_in_reach));
+    // Where relays are needed, a member that has never answered is probably out of reach.
+    let has_neighbours = members.neighbours().has_any(members.own());
     // The other members pass a change on to more hosts than the neighbours do, so they go first.
     let mut callees = pick(members, rng, fanout.min(max), |it| {
-        let is_hopeful = neighbours.is_empty() || members.is_in_reach(it);
+        let is_hopeful = !has_neighbours || members.is_direct(it);
         Some(it) != source
             && !members.is_neighbour(it)
             && !members.is_left_to_others(it)

@@ -104,7 +104,9 @@ impl Replier<'_> {
     fn challenge(&mut self, peer: ShortId, source: &[u8]) -> bool {
         let Some(member) = self.members.get(peer) else { return false };
         let is_other = member.route.address() != source;
-        let is_needed = member.health == Health::Failed || is_other && member.route.is_broken();
+        let is_lost =
+            member.route.is_broken() || !member.is_direct() && self.calls.is_calling(peer);
+        let is_needed = member.health == Health::Failed || is_other && is_lost;
         if !is_needed {
             return false;
         }

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::gossiper::calls::{Callee, Purpose};
+use crate::gossiper::catch_up::CatchUp;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
 use crate::gossiper::partners;
@@ -104,6 +105,7 @@ impl Schedule {
         turn: &Turn,
         members: &mut Members,
         seeds: &mut Seeds,
+        catch_up: &CatchUp,
         rng: &mut Rng,
         now: u64,
     ) -> Vec<(Callee, Purpose)> {
@@ -112,7 +114,10 @@ impl Schedule {
         let is_in_reach = |short| short == members.own() || members.is_in_reach(short);
         let mut calls = Vec::new();
         if (turn.interval + rank).is_multiple_of(KNOCK_EVERY.min(count)) {
-            for address in seeds.lost(is_in_reach) {
+            // A live member gets the regular rounds.
+            let is_live =
+                |short| short == members.own() || members.live().binary_search(&short).is_ok();
+            for address in seeds.lost(is_live) {
                 calls.push((Callee::stranger(address, &self.pace), Purpose::Knock));
             }
         }
@@ -120,7 +125,9 @@ impl Schedule {
         // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
         let is_seeds_turn = (turn.interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY);
         if count == 1 || turn.is_looking || is_seeds_turn {
-            addresses.extend(seeds.any_working(rng, is_in_reach));
+            // A round would fetch what a transfer is bringing.
+            let is_free = |short| is_in_reach(short) && !catch_up.is_long_busy_with(short, now);
+            addresses.extend(seeds.any_working(rng, is_free));
         }
         if (turn.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
             addresses.extend(seeds.next_lost(is_in_reach));

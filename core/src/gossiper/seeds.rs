@@ -158,7 +158,7 @@ impl Seeds {
         Some(lost[self.retries.checked_rem(lost.len())?].address.clone())
     }
 
-    /// Picks one of the seeds that `next_lost` skips.
+    /// Picks one of the seeds that are not lost.
     pub(super) fn any_working(
         &self,
         rng: &mut Rng,

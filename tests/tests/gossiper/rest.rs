@@ -86,8 +86,8 @@ fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
         if servers > 1 && rng.bool() {
             dead.push(rng.usize(..servers));
         }
-        // The limit raises the failure timeout to 12 s, and a full link delays the checks.
-        expect_verdict(net, &dead, VERDICT_MS + 5 * limit);
+        // A check needs eight round trips, and these can take seconds on a link with a limit.
+        expect_verdict(net, &dead, VERDICT_MS + 15 * limit);
     });
 }
 

@@ -35,7 +35,7 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
         "links" => vec![Case { hosts: 2, ..USUAL }],
         "guests" => vec![Case { hosts: 6, delay_ms: 5, ..USUAL }],
-        "nat" => [31, 301].map(|hosts| Case { hosts, ..USUAL }).into(),
+        "nat" => [31, 101, 301].map(|hosts| Case { hosts, ..USUAL }).into(),
         "transfer" => {
             let all = [vec![USUAL], cases("loss")?, cases("budget")?, cases("delay")?].concat();
             all.into_iter().map(|case| Case { hosts: 2, ..case }).collect()

@@ -38,6 +38,8 @@ pub(crate) const NAT: &[&str] = &[
 ];
 
 const CASE: &[&str] = &["Hosts", "Loss, %", "Budget", "Delay, ms", " Library"];
+/// More devices with a limit cannot load each other's cards within the default failure timeout.
+const MAX_LIMITED_HOSTS: usize = 101;
 const TRANSFER_SEEDS: u64 = 5;
 
 pub(crate) fn head(columns: &[&str]) {
@@ -155,6 +157,11 @@ pub(crate) fn nat(case: Case) {
     let kinds =
         [("public", false, 0), ("behind NAT", true, 0), ("behind NAT, 1,000 B/s", true, 1_000)];
     for (name, has_nat, bytes_per_second) in kinds {
+        if bytes_per_second > 0 && case.hosts > MAX_LIMITED_HOSTS {
+            let reason = "SKIPPED: so many need a longer failure timeout";
+            row::<Plasmid>(case, NAT, &[name.into(), reason.into()]);
+            continue;
+        }
         let run = fleet::run(case, has_nat, bytes_per_second);
         let figures = [
             name.into(),
