@@ -70,6 +70,13 @@ impl Readiness {
         }
     }
 
+    /// Records that a transfer is under way. A ready peer may send no round for all that time.
+    pub(super) const fn on_transfer(&mut self, now: u64) {
+        if now < self.ready_peer_until {
+            self.ready_peer_until = now + self.pace.timeout_ms;
+        }
+    }
+
     /// Whether it counts to catch up with a peer that is at `stage`.
     fn is_source(&self, stage: Stage, now: u64) -> bool {
         stage == Stage::Ready || self.ready_peer_until <= now

@@ -187,6 +187,18 @@ fn a_newcomer_is_not_ready_without_the_keys_that_a_compaction_has_moved() {
     }
 }
 
+#[test]
+fn two_newcomers_found_no_cluster_during_a_long_transfer() {
+    seeds(4, |seed| {
+        let net = &mut cluster(seed, 1);
+        share(net, 0, "large", &vec![7; 300_000]);
+        net.link(0).upload = Some(5_000);
+        (0..2).for_each(|_| join(net, |_| {}));
+        net.watch(180_000, |at, it| assert!(!it.is_ready() || has_shared("large")(it), "at {at}"));
+        assert!(net.processes.iter().all(Member::is_ready));
+    });
+}
+
 /// The members cannot reach the last host, so only the newcomer can tell it of their cluster.
 #[test]
 fn a_seed_founds_no_cluster_beside_a_newcomer_that_is_loading() {
