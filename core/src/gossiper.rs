@@ -2,7 +2,7 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`], [`member`] | who has a gossiper, by the gossiped [cards](card), and who can be called |
+//! | [`members`], [`member`] | who has a gossiper, by the [cards](card), and who can be called |
 //! | [`detector`] | who is alive, from answers and cards |
 //! | [`own_card`] | which doubts and relays this host publishes |
 //! | [`cardless`] | whether a member without a card may have a gossiper |
@@ -418,14 +418,15 @@ impl Gossiper {
             // A short answer would leave no room for a reply, such as an objection to its value.
             terms.budget = terms.full_budget;
         }
-        if self.readiness.is_founder() && arrival.is_from_older_cluster(host.view()) {
-            Problem::OlderCluster(arrival.source).report(host);
-        }
+        let is_elder = self.readiness.is_founder() && arrival.is_from_unknown_elder(host.view());
         terms.stage = self.readiness.stage();
         terms.accepts_channels = stays(host);
         let (mut answer, _) = steps::take(host, &mut self.members, message, &terms, self.now);
         if message.sender.short == host.view().own_short() {
             return self.on_own_id(host, arrival, &answer);
+        }
+        if is_elder && answer.may_lack_host {
+            Problem::OlderCluster(arrival.source).report(host);
         }
         self.follow_peer(host, arrival, &answer);
         let mut goal = self.follow_request_to_confirm(host, arrival, &answer);
@@ -534,6 +535,7 @@ impl Gossiper {
     /// Records that `peer` has answered a call, which proves its life and its address.
     fn on_answer(&mut self, host: &mut Host, call: &Call, peer: ShortId) {
         let address = &call.callee.address;
+        let was_live = self.members.get(peer).is_some_and(|it| it.health.is_live());
         self.seeds.on_answer(address, peer, self.now);
         if self.detector.on_answer(host, &mut self.members, peer, &call.callee, self.now) {
             self.calls.redirect(peer, address);
@@ -542,8 +544,8 @@ impl Gossiper {
             Problem::OnlySmallDatagrams(address).report(host);
         }
         // A stranger was pinged because it may have updates, and may now get more than a ping.
-        let is_single_ping = matches!(call.purpose, Purpose::Challenge | Purpose::Knock);
-        if is_single_ping && call.callee.member.is_none() {
+        let is_new_seed = call.purpose == Purpose::Knock && !was_live;
+        if is_new_seed || call.purpose == Purpose::Challenge && call.callee.member.is_none() {
             self.call(call.callee.clone(), Purpose::Pull);
         }
     }
@@ -621,10 +623,13 @@ impl Gossiper {
                 self.detector.meet_cardless(host.view(), &mut self.members, self.now);
             }
             self.start_rounds(host);
-            self.detector.check_own_card(host);
+            self.detector.own_card().check(host);
             if self.members.live().is_empty() && self.members.has_any(Health::Failed) {
                 Problem::Alone.report(host);
             }
+        }
+        if is_round_due || self.now >= self.schedule.watch_due() {
+            self.watch_neighbours();
         }
         self.say_farewell(host);
         host.is_searching = host.is_searching && self.is_searching(host);
@@ -643,7 +648,8 @@ impl Gossiper {
         let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
         let channels = self.catch_up.due(self.now + self.outlet.channel_wait_ms());
         let asking = Some(self.confirmations.due());
-        let later = [self.detector.due(host), self.pushes.due(&host.data), asking];
+        let watching = Some(self.schedule.watch_due());
+        let later = [self.detector.due(host), self.pushes.due(&host.data), asking, watching];
         let later = later.into_iter().flatten().filter(|at| *at > self.now);
         later.chain(calls).chain(channels).fold(self.schedule.due(), u64::min)
     }
@@ -654,6 +660,9 @@ impl Gossiper {
         let silent = self.calls.take_silent(now);
         let is_thorough = is_round_due || !silent.is_empty();
         let mut doubted = self.detector.follow(host, &mut self.members, is_thorough, now);
+        if is_round_due {
+            doubted.extend(self.detector.check_cleared(&mut self.members, now));
+        }
         for call in silent {
             doubted.extend(self.detector.on_silence(host, &mut self.members, &call, now));
             self.seeds.on_silence(&call.callee.address, call.started);
@@ -712,12 +721,11 @@ impl Gossiper {
         let has_found_nobody = has_searched && self.members.live().is_empty();
         self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
         let interval = self.clock.interval();
-        let mut turn = Turn { interval, is_looking: false, has_overdue: self.calls.has_overdue() };
-        for (callee, mut purpose) in
-            self.schedule.insiders(&turn, &self.members, &mut self.rng, self.now)
-        {
+        let Gossiper { schedule, members, calls, catch_up, rng, .. } = self;
+        let turn = Turn { interval, is_looking: false, calls, catch_up };
+        for (callee, mut purpose) in schedule.insiders(&turn, members, rng) {
             let Some(member) = callee.member else { continue };
-            self.members.check_address(host, member);
+            self.members.check_address(host, member, self.detector.own_card().card());
             if purpose == Purpose::Round && !self.reserve_round(member, callee.trip_ms) {
                 purpose = Purpose::Ping;
             }
@@ -729,10 +737,19 @@ impl Gossiper {
                 self.call(callee, Purpose::Ping);
             }
         }
-        turn.is_looking = has_searched && self.calls.has_room(self.now);
-        let Gossiper { schedule, members, seeds, catch_up, rng, now, .. } = self;
-        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, catch_up, rng, *now) {
+        let is_looking = has_searched && self.calls.has_room(self.now);
+        let Gossiper { schedule, members, seeds, calls, catch_up, rng, now, .. } = self;
+        let turn = Turn { interval, is_looking, calls, catch_up };
+        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
             self.call(callee, purpose);
+        }
+    }
+
+    fn watch_neighbours(&mut self) {
+        for callee in self.schedule.quiet_neighbours(&self.members, self.now) {
+            if !self.calls.has_round_with(&callee) {
+                self.call(callee, Purpose::Ping);
+            }
         }
     }
 
@@ -802,7 +819,6 @@ impl Gossiper {
         }
         if attempt.purpose == Purpose::Check {
             self.detector.on_check(&mut self.members, member);
-            self.detector.publish(host);
         }
         // If a member is slow to answer, ping some others too. Members often fail together, and
         // the rounds alone would take long to reach them all.

@@ -34,7 +34,7 @@ impl Arrival<'_> {
 
     /// Whether the sender is a ready gossiper that has started before this host, and is unknown.
     /// Call this before the message is applied.
-    pub(super) fn is_from_older_cluster(&self, view: &View) -> bool {
+    pub(super) fn is_from_unknown_elder(&self, view: &View) -> bool {
         let message = &self.message;
         message.kind != Kind::Ack
             && Extensions::call(message).is_some()

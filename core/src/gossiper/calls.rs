@@ -74,12 +74,12 @@ pub(super) enum Purpose {
     Witness,
     /// A ping that is not repeated, to the source of a datagram. That source can be forged.
     Challenge,
-    /// A ping that is not repeated, to an address that is likely to stay silent.
+    /// A ping that is not repeated, to a lost seed.
     Knock,
     /// The last call to a suspected member before it counts as failed. It starts late, because
     /// most members refute the suspicion by themselves.
     Check,
-    /// Pings, also through other members, to a member that is not known to be alive.
+    /// Pings, also through other members, to a member that may be dead. A witness ends them.
     Recall,
 }
 
@@ -264,9 +264,11 @@ impl Calls {
             call.purpose == Purpose::Pull && call.attempts > 2 && call.callee.member.is_some();
         let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
-        // pace, but at most one per round-trip time.
-        let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
-            .max(1 + self.congestion.trip_ms(call.callee.trip_ms));
+        // pace, but at most one per round-trip time. One late answer must not delay a verdict by
+        // more than that time.
+        let trip_ms = self.congestion.trip_ms(call.callee.trip_ms);
+        let slowest_ms = (call.callee.patience_ms() + trip_ms) / u64::from(MIN_ATTEMPTS);
+        let ping_ms = (call.callee.patience_ms() / ATTEMPTS).max(1 + trip_ms.min(slowest_ms));
         call.due = match call.purpose {
             purpose if !purpose.is_repeated() => call.deadline.max(now + 1),
             _ if is_round || may_be_queued => {
@@ -397,8 +399,12 @@ impl Calls {
         self.open.retain(is_needed);
     }
 
+    pub(super) fn has_round_with(&self, callee: &Callee) -> bool {
+        self.open.iter().any(|it| it.purpose == Purpose::Round && it.callee.member == callee.member)
+    }
+
     /// Whether a call to a member has had to be repeated.
-    pub(super) fn is_calling(&self, member: ShortId) -> bool {
+    pub(super) fn is_repeating(&self, member: ShortId) -> bool {
         self.open.iter().any(|call| call.callee.member == Some(member) && call.attempts > 1)
     }
 

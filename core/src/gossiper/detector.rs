@@ -1,7 +1,7 @@
 //! Decides which members are alive. Suspicion works as in SWIM.
 //!
-//! 1. A host calls a member in vain for half of its failure timeout. If the member has never
-//!    answered, the host also asks *witnesses*: other members that ping it.
+//! 1. A host calls a member in vain for half of its failure timeout. It also asks *witnesses*:
+//!    other members that ping it.
 //! 2. Without any sign of life, the host publishes a *doubt* on its card. With one, it *misses* the
 //!    member, which then names a [relay](super::relays).
 //! 3. The member refutes a doubt with any newer version of its map.
@@ -82,6 +82,7 @@ impl Detector {
             return Vec::new();
         }
         let unproven = members.read_cards(host.view(), now);
+        follow_stops(host, members);
         self.read_relays(members);
         self.own.prune(members);
         let cards = members.all().map(|member| &member.card).chain([self.own.card()]);
@@ -104,13 +105,8 @@ impl Detector {
         calls
     }
 
-    /// Applies the doubts and the stops on the cards. Returns the checks that begin.
+    /// Applies the doubts on the cards. Returns the checks that begin.
     fn follow_doubts(&self, host: &mut Host, members: &mut Members, now: u64) -> NewCalls {
-        let is_newly_stopped = |it: &&Member| it.card.is_stopped && it.health != Health::Stopped;
-        for short in Vec::from_iter(members.all().filter(is_newly_stopped).map(|it| it.short)) {
-            members.set_health(short, Health::Stopped);
-            mark(host, short, MemberState::Stopped);
-        }
         let mut checks = Vec::new();
         let mut doubted = Vec::new();
         for member in members.all().filter(|it| self.doubts.contains(&it.tag)) {
@@ -121,14 +117,14 @@ impl Detector {
             if member.heard_at.is_none() && now < member.known_since + member.card.timeout_ms / 2 {
                 mark(host, member.short, MemberState::Suspect);
             }
-            checks.push((member.callee(), Purpose::Check));
+            checks.push((member.suspect(), Purpose::Check));
             doubted.push(member.short);
         }
         doubted.into_iter().for_each(|short| members.set_health(short, Health::Doubted));
         checks
     }
 
-    /// A member whose relay has left or changed has not been silent, so it is not cut off.
+    /// A member whose relay has left, stopped or changed has not been silent, so it is not cut off.
     fn read_relays(&self, members: &mut Members) {
         members.read_relays(&self.own.card().relays);
         members.connect();
@@ -138,6 +134,28 @@ impl Detector {
         if self.own.choose_relay(members) {
             self.read_relays(members);
         }
+    }
+
+    /// Checks those members again that have answered a doubt a while ago, but not refuted it.
+    pub(super) fn check_cleared(&self, members: &mut Members, now: u64) -> NewCalls {
+        let is_due = |it: &&Member| {
+            it.health == Health::Cleared && it.heard_at <= now.checked_sub(it.watch_ms * 2 / 5)
+        };
+        let due = members.all().filter(is_due).map(|it| (it.short, it.tag, it.suspect()));
+        let mut checks = Vec::new();
+        for (short, tag, callee) in Vec::from_iter(due) {
+            if self.doubts.contains(&tag) {
+                members.set_health(short, Health::Doubted);
+                checks.push((callee, Purpose::Check));
+            } else {
+                members.set_health(short, Health::Alive);
+            }
+        }
+        if !checks.is_empty() {
+            let lost = members.connect();
+            checks.extend(cut_off(members, lost));
+        }
+        checks
     }
 
     /// Starts to judge the members whose cards are missing. Call this when no pull is under way.
@@ -156,8 +174,8 @@ impl Detector {
         self.own.publish(host, is_doubted);
     }
 
-    pub(super) fn check_own_card(&self, host: &mut Host) {
-        self.own.check(host);
+    pub(super) const fn own_card(&self) -> &OwnCard {
+        &self.own
     }
 }
 
@@ -193,7 +211,7 @@ impl Detector {
         now: u64,
     ) {
         let Some(member) = members.get_mut(short) else { return };
-        member.heard_at = Some(now);
+        member.on_sign_of_life(now);
         match member.health {
             Health::Alive | Health::Cleared => {}
             // It still answers for a moment. If it returns, it writes a new card.
@@ -215,8 +233,7 @@ impl Detector {
         call: &Call,
         now: u64,
     ) -> NewCalls {
-        let is_evidence = !matches!(call.purpose, Purpose::Challenge | Purpose::Knock);
-        if !is_evidence || !is_needed(members, call) {
+        if call.purpose == Purpose::Challenge || !is_needed(members, call) {
             return Vec::new();
         }
         let Some(short) = call.callee.member else { return Vec::new() };
@@ -230,6 +247,12 @@ impl Detector {
             // hosts must still see the doubt, and so must the member, to refute it when it returns.
             self.add_doubt(member.tag);
             return Vec::new();
+        }
+        // The others rely on the doubt of a neighbour. So its verdict waits for room on its card.
+        let is_unpublished = member.health == Health::Doubted && !self.doubts.contains(&member.tag);
+        let check = (member.suspect(), Purpose::Check);
+        if call.purpose == Purpose::Check && is_unpublished && members.is_neighbour(short) {
+            return Vec::from([check]);
         }
         let mut lost = members.connect();
         let mut calls = Vec::new();
@@ -254,7 +277,7 @@ impl Detector {
         call: &Call,
         now: u64,
     ) -> NewCalls {
-        // A member that is not known to be alive needs a sign of life, even if it is relayed.
+        // A relayed member needs no answer, but a `Recall` needs at least a witness.
         if members.is_relayed(short) && call.purpose != Purpose::Recall {
             // Only a broken route makes a host look for the member's address.
             if let Some(member) = members.get_mut(short) {
@@ -263,17 +286,17 @@ impl Detector {
             return Vec::new();
         }
         let Some(member) = members.get(short) else { return Vec::new() };
-        if member.heard_at > Some(call.started) {
+        let part_ms = call.callee.timeout_ms / EARLY_PARTS;
+        if member.heard_at > Some(call.started) && member.route.is_bypassed_for(part_ms, now) {
             self.own.miss(members, member, now);
             members.read_relays(&self.own.card().relays);
         }
         let Some(member) = members.get(short) else { return Vec::new() };
-        let early = call.started + member.card.timeout_ms / EARLY_PARTS;
-        if member.health.is_in_doubt() || member.heard_at > Some(early) {
+        if member.health.is_in_doubt() || member.heard_at > Some(call.started + part_ms) {
             return Vec::new();
         }
         // If the member refutes the doubt, the ping shows whether this host can call it.
-        let calls = [(member.callee(), Purpose::Check), (member.callee(), Purpose::Ping)];
+        let calls = [(member.suspect(), Purpose::Check), (member.callee(), Purpose::Ping)];
         self.doubt(members, short);
         calls.into()
     }
@@ -303,13 +326,21 @@ impl Detector {
     }
 }
 
+fn follow_stops(host: &mut Host, members: &mut Members) {
+    let is_newly_stopped = |it: &&Member| it.card.is_stopped && it.health != Health::Stopped;
+    for short in Vec::from_iter(members.all().filter(is_newly_stopped).map(|it| it.short)) {
+        members.set_health(short, Health::Stopped);
+        mark(host, short, MemberState::Stopped);
+    }
+}
+
 /// Starts to check the members that have `lost` their chains. They usually name other relays before
 /// the first attempt of the check.
 fn cut_off(members: &mut Members, lost: Vec<ShortId>) -> NewCalls {
     let mut checks = Vec::new();
     for short in lost {
         if let Some(member) = members.undoubted(short) {
-            checks.push((member.callee(), Purpose::Check));
+            checks.push((member.suspect(), Purpose::Check));
             members.set_health(short, Health::CutOff);
         }
     }
@@ -325,7 +356,7 @@ fn prove(host: &mut Host, members: &Members, short: ShortId) -> Option<(Callee, 
     }
     let needs_witness = member.heard_at.is_none() && members.neighbours().has_any(short);
     if member.health == Health::Failed || needs_witness {
-        Some((member.callee(), Purpose::Recall))
+        Some((member.suspect(), Purpose::Recall))
     } else if members.is_relayed(short) {
         None
     } else {
@@ -342,15 +373,15 @@ pub(super) fn is_needed(members: &Members, call: &Call) -> bool {
     if call.purpose == Purpose::Check {
         member.health.is_in_doubt() && member.heard_at <= Some(call.started)
     } else {
-        member.health == Health::Failed || member.heard_at.is_none()
+        member.health == Health::Failed || member.heard_at <= Some(call.started)
     }
 }
 
-/// Whether only a witness may be able to tell that a member is alive, and none just has.
+/// Whether a witness could prevent a doubt about a member, and none just has.
 pub(super) fn needs_witness(members: &Members, short: ShortId, now: u64) -> bool {
     let Some(member) = members.get(short) else { return false };
-    let is_stale = |heard_at| heard_at + member.card.timeout_ms / EARLY_PARTS <= now;
-    !member.is_direct() && !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
+    let is_stale = |heard_at| heard_at + member.watch_ms / EARLY_PARTS <= now;
+    !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
 }
 
 /// What this host can say as a witness: the time since a member's last answer. The neighbours of a

@@ -49,6 +49,9 @@ pub(super) struct Member {
     /// The time of its last sign of life: an answer, also to a witness, or a new version.
     pub(super) heard_at: Option<u64>,
     pub(super) route: Route,
+    /// The lowest failure timeout among the member and those whose relay it is. Their deaths would
+    /// go unnoticed while it is dead too.
+    pub(super) watch_ms: u64,
     /// Until this time, the member gets no ping because another one is slow to answer.
     pub(super) spared_until: u64,
 }
@@ -58,6 +61,7 @@ impl Member {
         Member {
             short,
             route: Route::new(&card.address),
+            watch_ms: card.timeout_ms,
             card,
             tag: tag_of(copy),
             health: Health::Alive,
@@ -72,14 +76,24 @@ impl Member {
         Callee {
             address: self.route.address().into(),
             member: Some(self.short),
-            timeout_ms: self.card.timeout_ms,
+            timeout_ms: self.watch_ms,
             trip_ms: self.route.trip_ms().max(transfer_ms(MIN_BUDGET, self.card.bytes_per_second)),
         }
+    }
+
+    /// The callee for a check, which waits for the rest of the member's own failure timeout.
+    pub(super) fn suspect(&self) -> Callee {
+        Callee { timeout_ms: 2 * self.card.timeout_ms - self.watch_ms, ..self.callee() }
     }
 
     /// Whether the member has answered this host, and has not been silent for a whole call since.
     pub(super) const fn is_direct(&self) -> bool {
         self.route.answered_at().is_some()
+    }
+
+    pub(super) const fn on_sign_of_life(&mut self, now: u64) {
+        self.heard_at = Some(now);
+        self.route.on_sign_of_life(now);
     }
 
     /// Takes a new version of the member's map, which has `card`.
@@ -92,8 +106,9 @@ impl Member {
         }
         if !has_failed {
             self.health = Health::Alive;
-            self.heard_at = Some(now);
+            self.on_sign_of_life(now);
         }
+        self.watch_ms = self.watch_ms.min(card.timeout_ms);
         self.card = card;
         self.tag = tag_of(copy);
     }

@@ -1,4 +1,4 @@
-//! The members that have a gossiper, as their *cards* describe them, and which ones a host can call.
+//! The members that have a gossiper, as their *cards* describe them, and which a host can call.
 //! A card is a text that is gossiped with a member's map.
 
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -279,11 +279,11 @@ impl Members {
     }
 
     /// Warns if a member is alive well after its address has begun to lead to another host. That a
-    /// new process takes over the address of a dead one is normal. So is a private address, if its
-    /// member has relays.
-    pub(super) fn check_address(&mut self, host: &mut Host, short: ShortId) {
+    /// new process takes over the address of a dead one is normal. A host behind NAT can also have
+    /// the same private address as another one. Both then have relays.
+    pub(super) fn check_address(&mut self, host: &mut Host, short: ShortId, own: &Card) {
         if let Some(Member { route, card, heard_at: Some(heard_at), .. }) = self.all.get_mut(&short)
-            && card.relays.is_empty()
+            && (card.relays.is_empty() || own.relays.is_empty())
             && route.take_misleading(heard_at.saturating_sub(card.timeout_ms / 2))
             && let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone())
         {
@@ -320,8 +320,16 @@ impl Members {
     pub(super) fn read_relays(&mut self, own_relays: &[ShortId]) {
         self.neighbours = Neighbours::default();
         self.neighbours.add(self.own, own_relays);
-        for member in self.all.values() {
+        let mut needs = Vec::from_iter(own_relays.iter().map(|it| (*it, self.pace.timeout_ms)));
+        for member in self.all.values_mut() {
             self.neighbours.add(member.short, &member.card.relays);
+            needs.extend(member.card.relays.iter().map(|it| (*it, member.card.timeout_ms)));
+            member.watch_ms = member.card.timeout_ms;
+        }
+        for (relay, timeout_ms) in needs {
+            if let Some(relay) = self.all.get_mut(&relay) {
+                relay.watch_ms = relay.watch_ms.min(timeout_ms);
+            }
         }
     }
 
@@ -343,13 +351,9 @@ impl Members {
         before.difference(&self.connected).copied().collect()
     }
 
-    /// Whether a member is live, and somebody would newly doubt it if it died.
+    /// Whether a member is live, and no card has an open doubt about it.
     fn is_sound(&self, short: ShortId) -> bool {
-        self.get(short).is_some_and(|member| match member.health {
-            Health::Alive | Health::CutOff => true,
-            Health::Cleared => member.is_direct(),
-            Health::Doubted | Health::Failed | Health::Stopped => false,
-        })
+        self.get(short).is_some_and(|it| it.health.is_live() && it.health != Health::Doubted)
     }
 
     /// Whether the owner of a card has relays, but no sound neighbour.

@@ -90,7 +90,7 @@ impl OwnCard {
         self.card.relays.retain(|relay| *relay != member.short);
         if !members.neighbours().has_any(members.own())
             && is_hidden(members)
-            && let Some(relay) = best_relay(members)
+            && let Some(relay) = best_relay(members, &self.card)
         {
             self.card.relays.push(relay);
             return;
@@ -110,7 +110,7 @@ impl OwnCard {
         if !is_missed && !members.is_stranded(members.own(), &self.card) {
             return false;
         }
-        let Some(relay) = best_relay(members) else { return false };
+        let Some(relay) = best_relay(members, &self.card) else { return false };
         let relays = &mut self.card.relays;
         relays.retain(|it| members.undoubted(*it).is_some());
         if relays.len() == MAX_RELAYS {
@@ -132,11 +132,15 @@ fn is_on_a_card(members: &Members, miss: Tag) -> bool {
     members.all().any(|it| it.card.misses == Some(miss) && it.health.is_live())
 }
 
-/// Picks the member that has answered last. It prefers one without relays, which all can call.
-fn best_relay(members: &Members) -> Option<ShortId> {
+/// Picks the member that has answered last. It prefers one that misses this host, and then one
+/// without relays, which all can call.
+fn best_relay(members: &Members, own: &Card) -> Option<ShortId> {
+    let miss = Some(own.miss_tag(members.own()));
     let is_fit = |it: &&Member| {
         it.health.is_undoubted() && it.is_direct() && !members.is_neighbour(it.short)
     };
     let fit = members.all().filter(is_fit);
-    Some(fit.max_by_key(|it| (it.card.relays.is_empty(), it.route.answered_at()))?.short)
+    let rank =
+        |it: &&Member| (it.card.misses == miss, it.card.relays.is_empty(), it.route.answered_at());
+    Some(fit.max_by_key(rank)?.short)
 }

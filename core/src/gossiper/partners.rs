@@ -101,16 +101,6 @@ pub(super) fn witnesses(members: &Members, rng: &mut Rng, suspect: ShortId) -> V
     witnesses
 }
 
-/// Returns the neighbours that have not answered for about a tenth of their failure timeout.
-pub(super) fn quiet_neighbours(members: &Members, interval_ms: u64, now: u64) -> Vec<Callee> {
-    let is_quiet = |it: &&Member| {
-        let is_old = |answered_at| answered_at + it.card.timeout_ms / 10 <= now + interval_ms / 2;
-        it.health.is_live() && it.route.answered_at().is_none_or(is_old)
-    };
-    let neighbours = members.neighbours().of(members.own()).filter_map(|it| members.get(it));
-    neighbours.filter(is_quiet).map(Member::callee).collect()
-}
-
 /// Returns the relays that this host has not called yet. An answer makes their neighbours relayed.
 pub(super) fn untried_relays(members: &Members) -> Vec<Callee> {
     let live = members.all().filter(|member| member.health.is_live());

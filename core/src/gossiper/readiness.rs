@@ -29,8 +29,8 @@ pub(super) struct Readiness {
     left: u64,
     /// The time at which nothing was left. Members that join later do not delay the host.
     compared_at: Option<u64>,
-    /// Whether the host has become ready without a ready peer.
-    is_founder: bool,
+    /// Whether the host has ever been `Searched`. It may then have helped to found a cluster.
+    may_be_founder: bool,
 }
 
 impl Readiness {
@@ -43,12 +43,13 @@ impl Readiness {
             peer_starting_at: 0,
             left: u64::MAX,
             compared_at: None,
-            is_founder: false,
+            may_be_founder: false,
         }
     }
 
-    pub(super) const fn is_founder(&self) -> bool {
-        self.is_founder
+    /// Whether the host is ready, and may have helped to found its cluster.
+    pub(super) fn is_founder(&self) -> bool {
+        self.may_be_founder && self.stage == Stage::Ready
     }
 
     pub(super) const fn stage(&self) -> Stage {
@@ -59,7 +60,8 @@ impl Readiness {
     pub(super) fn on_peer(&mut self, stage: Stage, now: u64) {
         if self.stage != Stage::Ready && stage == Stage::Ready {
             if self.ready_peer_until <= now {
-                *self = Readiness::new(self.pace);
+                self.left = u64::MAX;
+                self.compared_at = None;
             }
             self.ready_peer_until = now + self.pace.timeout_ms;
         }
@@ -113,10 +115,10 @@ impl Readiness {
         }
     }
 
-    /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have given
-    /// their result. `has_maps` is whether the maps have arrived of the members that were known at
-    /// some time. A peer that is behind cannot show that. `has_source` is whether there is a member
-    /// to catch up with.
+    /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have
+    /// given their result. `has_maps` is whether the maps have arrived of the members that were
+    /// known at some time, which a peer that is behind cannot show. `has_source` is whether there
+    /// is a member to catch up with.
     pub(super) fn update(
         &mut self,
         has_searched: bool,
@@ -137,9 +139,9 @@ impl Readiness {
             self.unsure_at = now;
         } else if self.founds_at() <= now && (!has_source || has_caught_up()) {
             self.stage = Stage::Ready;
-            self.is_founder = true;
         } else {
             self.stage = Stage::Searched;
+            self.may_be_founder = true;
         }
     }
 

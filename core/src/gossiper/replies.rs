@@ -105,7 +105,7 @@ impl Replier<'_> {
         let Some(member) = self.members.get(peer) else { return false };
         let is_other = member.route.address() != source;
         let is_lost =
-            member.route.is_broken() || !member.is_direct() && self.calls.is_calling(peer);
+            member.route.is_broken() || !member.is_direct() && self.calls.is_repeating(peer);
         let is_needed = member.health == Health::Failed || is_other && is_lost;
         if !is_needed {
             return false;

@@ -17,6 +17,8 @@ pub(super) struct Route {
     trip_ms: u64,
     /// Whether a call has been overdue since the last answer.
     is_broken: bool,
+    /// The first time at which the member has shown a sign of life although the route was broken.
+    bypassed_at: Option<u64>,
     /// The time since which another host answers at the published address.
     misleads_since: Option<u64>,
     /// The time at which this host's share of the member's link has carried all that it was given.
@@ -50,7 +52,9 @@ impl Route {
 
     pub(super) fn on_answer(&mut self, called: &[u8], trip_ms: u64, now: u64) {
         self.trip_ms = trip_ms;
-        (self.answered_at, self.is_broken) = (Some(now), false);
+        self.answered_at = Some(now);
+        self.is_broken = false;
+        self.bypassed_at = None;
         if called == self.published {
             (self.detour, self.misleads_since) = (None, None);
         } else {
@@ -62,6 +66,18 @@ impl Route {
     pub(super) fn on_overdue(&mut self) -> Option<&[u8]> {
         self.is_broken = true;
         self.detour.is_some().then_some(&self.published)
+    }
+
+    pub(super) const fn on_sign_of_life(&mut self, now: u64) {
+        if self.is_broken && self.bypassed_at.is_none() {
+            self.bypassed_at = Some(now);
+        }
+    }
+
+    /// Whether the route has stayed broken for `ms` after a sign of life. A shorter time can be the
+    /// end of a partition.
+    pub(super) fn is_bypassed_for(&self, ms: u64, now: u64) -> bool {
+        self.bypassed_at.is_some_and(|at| at + ms <= now)
     }
 
     /// Records that a call which began at `started` has had no answer.

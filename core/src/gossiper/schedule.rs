@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Callee, Purpose};
+use crate::gossiper::calls::{Callee, Calls, Purpose};
 use crate::gossiper::catch_up::CatchUp;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
@@ -18,21 +18,25 @@ const LOST_EVERY: u64 = 5;
 /// restarted waits before it founds a new cluster.
 const KNOCK_EVERY: u64 = 2;
 
-/// In one of this many intervals, a host tries whether it can call a relayed member after all.
+/// In one of this many intervals, a host tries a relayed member after all. It may have become
+/// callable, or have died while this host could not see the doubt.
 const RELAYED_EVERY: u64 = 10;
+
+/// A host pings a neighbour this often in the neighbour's failure timeout.
+const PINGS_PER_TIMEOUT: u64 = 10;
 
 /// A host that has found nobody calls its seeds this often in an interval. The name of a service
 /// with one other member leads to the host itself every second time.
 const SEARCHES_PER_INTERVAL: u64 = 12;
 
 /// A host's place in one interval.
-pub(super) struct Turn {
+pub(super) struct Turn<'a> {
     /// The number of the interval.
     pub(super) interval: u64,
     /// Whether the host has found no ready member yet, and has room for a further round.
     pub(super) is_looking: bool,
-    /// Whether some member is slow to answer a call.
-    pub(super) has_overdue: bool,
+    pub(super) calls: &'a Calls,
+    pub(super) catch_up: &'a CatchUp,
 }
 
 #[derive(Debug)]
@@ -40,15 +44,21 @@ pub(super) struct Schedule {
     pace: Pace,
     /// The start of the next interval.
     due: u64,
+    /// The next time to look for quiet neighbours, which can have a shorter timeout than this host.
+    watch_due: u64,
 }
 
 impl Schedule {
     pub(super) const fn new(pace: Pace) -> Self {
-        Schedule { pace, due: 0 }
+        Schedule { pace, due: 0, watch_due: 0 }
     }
 
     pub(super) const fn due(&self) -> u64 {
         self.due
+    }
+
+    pub(super) const fn watch_due(&self) -> u64 {
+        self.watch_due
     }
 
     /// Starts an interval. It is short if the host `has_found_nobody`, because its seeds may have
@@ -68,21 +78,21 @@ impl Schedule {
     /// Returns the live members to call. Their rounds also test whether they are alive.
     pub(super) fn insiders(
         &self,
-        turn: &Turn,
+        turn: &Turn<'_>,
         members: &Members,
         rng: &mut Rng,
-        now: u64,
     ) -> Vec<(Callee, Purpose)> {
         let mut calls = Vec::new();
+        let has_overdue = turn.calls.has_overdue();
         // The chosen member may be down like the overdue one. So call two that have answered.
-        let mut substitutes = if turn.has_overdue { 2 } else { 0 };
+        let mut substitutes = if has_overdue { 2 } else { 0 };
         if let Some(member) = partners::for_interval(members, turn.interval) {
             // A limited link has room for only one call in vain at a time.
-            let may_try = self.pace.bytes_per_second == 0 || !turn.has_overdue;
+            let may_try = self.pace.bytes_per_second == 0 || !has_overdue;
             if members.is_left_to_others(member.short) {
                 substitutes += 1;
-                if turn.interval.is_multiple_of(RELAYED_EVERY) {
-                    calls.push((member.callee(), Purpose::Knock));
+                if turn.interval.is_multiple_of(RELAYED_EVERY) && member.health.is_undoubted() {
+                    calls.push((member.suspect(), Purpose::Recall));
                 }
             } else if member.is_direct() || may_try {
                 calls.push((member.callee(), Purpose::Round));
@@ -92,20 +102,33 @@ impl Schedule {
             let callees = partners::pick(members, rng, substitutes, |it| members.is_direct(it));
             calls.extend(callees.into_iter().map(|callee| (callee, Purpose::Round)));
         }
-        let mut neighbours = partners::quiet_neighbours(members, self.pace.interval_ms, now);
-        neighbours.retain(|it| calls.iter().all(|(callee, _)| callee.member != it.member));
-        calls.extend(neighbours.into_iter().map(|callee| (callee, Purpose::Ping)));
         calls
+    }
+
+    /// Returns the neighbours to ping now: those without an answer for a tenth of their timeout.
+    pub(super) fn quiet_neighbours(&mut self, members: &Members, now: u64) -> Vec<Callee> {
+        let mut callees = Vec::new();
+        let neighbours = members.neighbours().of(members.own()).filter_map(|it| members.get(it));
+        let live = Vec::from_iter(neighbours.filter(|it| it.health.is_live()));
+        let periods_ms = live.iter().map(|it| it.watch_ms.div_ceil(PINGS_PER_TIMEOUT));
+        let step_ms = periods_ms.fold(self.pace.interval_ms, u64::min).max(1);
+        self.watch_due = now + step_ms;
+        for member in live {
+            let is_old = |at| at + member.watch_ms / PINGS_PER_TIMEOUT <= now + step_ms / 2;
+            if member.route.answered_at().is_none_or(is_old) {
+                callees.push(member.callee());
+            }
+        }
+        callees
     }
 
     /// Returns the seeds and the failed or evicted members to call, which heals partitions. The
     /// members take turns, so that some member looks in every interval.
     pub(super) fn outsiders(
         &self,
-        turn: &Turn,
+        turn: &Turn<'_>,
         members: &mut Members,
         seeds: &mut Seeds,
-        catch_up: &CatchUp,
         rng: &mut Rng,
         now: u64,
     ) -> Vec<(Callee, Purpose)> {
@@ -114,10 +137,7 @@ impl Schedule {
         let is_in_reach = |short| short == members.own() || members.is_in_reach(short);
         let mut calls = Vec::new();
         if (turn.interval + rank).is_multiple_of(KNOCK_EVERY.min(count)) {
-            // A live member gets the regular rounds.
-            let is_live =
-                |short| short == members.own() || members.live().binary_search(&short).is_ok();
-            for address in seeds.lost(is_live) {
+            for address in seeds.lost(|it| is_in_reach(it) && !turn.calls.is_repeating(it)) {
                 calls.push((Callee::stranger(address, &self.pace), Purpose::Knock));
             }
         }
@@ -126,7 +146,8 @@ impl Schedule {
         let is_seeds_turn = (turn.interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY);
         if count == 1 || turn.is_looking || is_seeds_turn {
             // A round would fetch what a transfer is bringing.
-            let is_free = |short| is_in_reach(short) && !catch_up.is_long_busy_with(short, now);
+            let is_free =
+                |short| is_in_reach(short) && !turn.catch_up.is_long_busy_with(short, now);
             addresses.extend(seeds.any_working(rng, is_free));
         }
         if (turn.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {

@@ -267,6 +267,10 @@ pub(super) fn extend_answer<'a>(
     {
         out.rates = applied.rates;
     }
+    if terms.call.is_some() || terms.accepts_channels {
+        let own = found.missing.iter().find(|missing| missing.short == view.own_short());
+        answer.may_lack_host = !found.is_complete() || own.is_some_and(|own| own.numbers() > 1);
+    }
     // The gossipers that send one of these sections also read the section `failed`.
     let takes_verdicts =
         Extensions::accepts_channels(message) || Extensions::stage(message) != Stage::Ready;

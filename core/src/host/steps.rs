@@ -59,6 +59,8 @@ pub struct Answer {
     pub(crate) pins: Vec<Pin>,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
+    /// Whether the sender of the received message may lack all of this host's map.
+    pub(crate) may_lack_host: bool,
     /// Whether the received message arrived on a read-only exchange.
     pub(crate) is_for_follower: bool,
     /// The protocol features that the sender of the received message has announced.

@@ -166,7 +166,7 @@ impl Identity {
         if shown.1 == EVICTED && shown.0 >= made.0 {
             self.handle_own_eviction(writer, shown.0.max(evicted.unwrap_or_default()));
         } else if is_twin || is_overtaken || is_forgotten {
-            // Until a peer accepts this process, a higher generation can be that of its predecessor.
+            // Until a peer accepts this process, a higher generation can be its predecessor's.
             let is_accepted = writer.map.acks.all(&writer.copies).any(|version| version > 0);
             if is_twin || is_accepted || self.attempts > 0 {
                 self.live_conflicts += 1;

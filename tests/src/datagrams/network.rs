@@ -48,6 +48,8 @@ pub struct Link {
     pub mtu: Option<usize>,
     /// Whether only the addresses to which the process has recently sent can reach it.
     pub has_nat: bool,
+    /// The processes of one site reach each other despite NAT.
+    pub site: Option<u8>,
     /// The times at which the two queues are empty.
     uploads_until: u64,
     downloads_until: u64,
@@ -65,9 +67,10 @@ impl Link {
         Some(self.uploads_until)
     }
 
-    /// Returns the time at which a datagram has arrived, unless it is lost.
-    fn receive(&mut self, datagram: &Datagram, now_ms: u64) -> Option<u64> {
-        if self.has_nat && self.sent_at.get(&datagram.from)? + NAT_MS < now_ms {
+    /// Returns the time at which a datagram from `site` has arrived, unless it is lost.
+    fn receive(&mut self, datagram: &Datagram, site: Option<u8>, now_ms: u64) -> Option<u64> {
+        let is_local = site.is_some() && site == self.site;
+        if self.has_nat && !is_local && self.sent_at.get(&datagram.from)? + NAT_MS < now_ms {
             return None;
         }
         self.downloads_until = self.pass(datagram, self.download, self.downloads_until, now_ms)?;
@@ -177,9 +180,10 @@ impl<P: Process> Network<P> {
             datagram.to = self.rng.choice(self.due.keys()).copied().unwrap_or(datagram.from);
         }
         let now_ms = self.now_ms;
+        let site = self.link(datagram.from).site;
         if self.rng.f64() >= (self.loss)(datagram.from, datagram.to)
             && let Some(sent_at) = self.link(datagram.from).send(&datagram, now_ms)
-            && let Some(received_at) = self.link(datagram.to).receive(&datagram, now_ms)
+            && let Some(received_at) = self.link(datagram.to).receive(&datagram, site, now_ms)
         {
             self.serial += 1;
             let far_ms = self.link(datagram.from).delay_ms + self.link(datagram.to).delay_ms;

@@ -1,12 +1,15 @@
 //! A ready gossiper has the members and the keys of its cluster.
 
+use std::time::Duration;
+
 use fastrand::Rng;
-use plasmid_core::Config;
+use plasmid_core::{Config, GossiperConfig};
 use plasmid_tests::datagrams::{Member, SERVICE, name, options};
 use plasmid_tests::search;
 
 use super::{
-    Cluster, NOBODY, cluster, fill, gossiper, has_shared, is_alive, join, seeds, set, share,
+    Cluster, NOBODY, cluster, cluster_with, fill, gossiper, has_shared, is_alive, join, seeds, set,
+    share,
 };
 
 /// The default failure timeout, and the five intervals that a new cluster may need beyond it.
@@ -210,4 +213,27 @@ fn a_seed_founds_no_cluster_beside_a_newcomer_that_is_loading() {
     net.run(3_000);
     join(net, |it| it.seeds = vec![name(1), name(2)]);
     net.watch(20_000, |at, it| assert!(at == 0 || !it.is_ready(), "{at} is ready"));
+}
+
+#[test]
+fn seeds_that_restart_together_with_new_ids_find_their_cluster() {
+    seeds(30, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let change = |it: &mut GossiperConfig| {
+            it.seeds = vec![name(0), name(1)];
+            it.failure_timeout = Some(Duration::from_secs(120));
+        };
+        let net = &mut cluster_with(seed, rng.usize(3..6), &Config::default(), change);
+        net.until(120_000, Member::is_ready).expect("a running cluster");
+        share(net, 2, "flag", b"on");
+        (0..2).for_each(|at| net.stop(at));
+        net.run(rng.u64(2_000..20_000));
+        for at in 0..2 {
+            let mut options = options(at);
+            change(&mut options);
+            net.processes[at] = Member::new(10 + at, net.now_ms, Config::default(), options);
+            net.pump(at);
+        }
+        net.watch(20_000, |_, it| assert!(!it.is_ready() || has_shared("flag")(it)));
+    });
 }

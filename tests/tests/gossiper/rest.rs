@@ -1,6 +1,7 @@
 //! On any network, an idle cluster comes to rest, passes a write on at once, and notices a death.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::Config;
@@ -8,14 +9,18 @@ use plasmid_tests::datagrams::{Member, name, options};
 use plasmid_tests::search;
 
 use super::{
-    Cluster, NOBODY, VERDICT_MS, calls_to, cluster, has_failed, is_alive, join, seeds, set,
-    stay_alive,
+    Cluster, NOBODY, VERDICT_MS, calls_to, cluster, cluster_with, has_failed, is_alive, join,
+    seeds, set, stay_alive,
 };
 
 /// Starts public servers, which are the seeds, and then devices behind NAT.
 fn fleet(seed: u64, servers: usize, devices: usize, bytes_per_second: u64) -> Cluster {
-    let mut net = cluster(seed, servers);
-    let rng = &mut Rng::with_seed(seed);
+    add_devices(cluster(seed, servers), devices, bytes_per_second)
+}
+
+fn add_devices(mut net: Cluster, devices: usize, bytes_per_second: u64) -> Cluster {
+    let rng = &mut Rng::with_seed(net.now_ms);
+    let servers = net.processes.len();
     for at in servers..servers + devices {
         net.link(at).has_nat = true;
         join(&mut net, |it| {
@@ -200,4 +205,89 @@ fn a_pause_or_a_partition_leaves_no_further_traffic_behind() {
         let after: u64 = rest(net).iter().sum();
         assert!(after <= before * 11 / 10, "{after} bytes, not {before}");
     });
+}
+
+#[test]
+fn the_pace_of_a_relay_does_not_delay_the_verdict_on_a_device() {
+    seeds(4, |seed| {
+        let servers = cluster_with(seed, 2, &Config::default(), |it| {
+            it.interval = Duration::from_secs([1, 30][seed as usize % 2]);
+            it.failure_timeout = Some(Duration::from_secs(120));
+        });
+        let net = &mut add_devices(servers, 8, 0);
+        net.run(120_000);
+        expect_verdict(net, &[2, 3], VERDICT_MS);
+        net.stop(1);
+        net.stop(4);
+        net.stop(5);
+        net.watch(VERDICT_MS, |_, it| {
+            assert!(is_alive(1)(it) && (6..10).all(|id| is_alive(id)(it)))
+        });
+        for device in 6..10 {
+            assert!((4..6).all(|id| has_failed(id)(&net.processes[device])), "at {device}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "it has more devices than a card has doubts"]
+fn all_notice_the_deaths_of_hundreds_of_devices() {
+    let net = &mut fleet(1, 1, 220, 0);
+    net.run(60_000);
+    expect_verdict(net, &Vec::from_iter(5..=220), 2 * VERDICT_MS);
+}
+
+#[test]
+fn devices_that_share_a_network_behind_nat_come_to_rest() {
+    let net = &mut cluster(1, 3);
+    for at in 3..28 {
+        net.link(at).has_nat = true;
+        net.link(at).site = Some(1);
+        join(net, |_| {});
+    }
+    // Each device is missed once, when its NAT happens to close for a server.
+    net.run(3_600_000);
+    assert!(versions(net)[3..].iter().all(|version| *version <= 2), "{:?}", versions(net));
+    rest(net);
+}
+
+#[test]
+fn a_device_fails_although_its_relay_is_in_a_crash_loop() {
+    seeds(4, |seed| {
+        let net = &mut fleet(seed, 1, 8, 0);
+        net.run(60_000);
+        net.stop(1);
+        for _ in 0..10 {
+            net.stop(0);
+            net.run(1_000);
+            net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+            net.pump(0);
+            net.run(3_000);
+        }
+        assert!((2..=8).all(|at| has_failed(1)(&net.processes[at])));
+    });
+}
+
+#[test]
+fn a_device_fails_in_time_that_wakes_up_just_before_its_death() {
+    seeds(10, |seed| {
+        let net = &mut fleet(seed, 1, 20, 0);
+        net.run(60_000);
+        net.stop(1);
+        net.run(8_000);
+        // It answers pings, but cannot get the doubt about it.
+        net.link(1).mtu = Some(60);
+        net.pump(1);
+        net.run(2_000);
+        expect_verdict(net, &[1], VERDICT_MS);
+    });
+}
+
+#[test]
+fn a_late_answer_delays_a_verdict_by_few_round_trips() {
+    let net = &mut fleet(1, 1, 4, 0);
+    net.run(60_000);
+    net.link(1).delay_ms = 2_000;
+    net.run(20_000);
+    expect_verdict(net, &[1], VERDICT_MS + 6 * 4_000);
 }

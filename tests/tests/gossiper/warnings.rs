@@ -42,6 +42,14 @@ fn an_address_that_leads_to_another_host() {
 }
 
 #[test]
+fn an_address_that_leads_to_another_host_in_a_larger_cluster() {
+    let net = &mut cluster(1, 8);
+    join(net, |it| it.address = name(1));
+    net.run(120_000);
+    assert!((0..8).any(|at| warnings(net, at).contains("the member 'h8' has the address 'h1'")));
+}
+
+#[test]
 fn a_link_that_drops_large_datagrams() {
     let net = &mut cluster(1, 2);
     net.link(1).mtu = Some(1_072);
@@ -152,4 +160,19 @@ fn members_that_have_waited_for_their_founder_are_no_older_cluster() {
     net.run(60_000);
     assert!(net.processes.iter().all(Member::is_ready));
     assert!((0..6).all(|at| !warnings(net, at).contains("older")));
+}
+
+#[test]
+fn newcomers_with_slow_clocks_are_no_older_cluster() {
+    let net = &mut cluster(1, 2);
+    net.run(20_000);
+    net.delay_ms = (5, 50);
+    for at in 2..12 {
+        let options = options(at).seed(name(1));
+        let mut member = Member::new(at, net.now_ms - 60_000, Config::default(), options);
+        member.skew_ms = -60_000;
+        net.add(member);
+        net.run(1_000);
+    }
+    (0..12).for_each(|at| assert_eq!(warnings(net, at), ""));
 }
