@@ -705,9 +705,7 @@ impl Gossiper {
         if may_warn && self.now > READY_TIMEOUTS * self.pace.timeout_ms {
             Problem::NotReady.report(host);
         }
-        if self.catch_up.is_pulling() {
-            self.readiness.on_transfer(self.now);
-        }
+        self.readiness.follow_source(host.view(), self.now);
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = |time| self.members.have_arrived(host.view(), time);

@@ -441,8 +441,10 @@ impl Calls {
         self.open.iter().any(|call| call.is_pulling() || is_round(call))
     }
 
+    /// Whether some member is slow to answer, or is being checked.
     pub(super) fn has_overdue(&self) -> bool {
-        self.open.iter().any(|call| call.callee.member.is_some() && call.attempts >= OVERDUE - 1)
+        let is_slow = |call: &Call| call.callee.member.is_some() && call.attempts >= OVERDUE - 1;
+        self.open.iter().any(|call| is_slow(call) || call.purpose == Purpose::Check)
     }
 
     pub(super) fn awaits_seed(&self) -> bool {

@@ -238,7 +238,9 @@ impl Detector {
         }
         let Some(short) = call.callee.member else { return Vec::new() };
         let Some(member) = members.get_mut(short) else { return Vec::new() };
-        member.route.on_silence(call.started);
+        // An early answer to another call counts only if that has gone to another address.
+        let is_on_route = call.callee.address == member.route.address();
+        member.route.on_silence(if is_on_route { early_end(call) } else { call.started });
         if member.is_direct() || member.health == Health::Stopped {
             return Vec::new();
         }
@@ -286,13 +288,13 @@ impl Detector {
             return Vec::new();
         }
         let Some(member) = members.get(short) else { return Vec::new() };
-        let part_ms = call.callee.timeout_ms / EARLY_PARTS;
+        let part_ms = early_end(call) - call.started;
         if member.heard_at > Some(call.started) && member.route.is_bypassed_for(part_ms, now) {
             self.own.miss(members, member, now);
             members.read_relays(&self.own.card().relays);
         }
         let Some(member) = members.get(short) else { return Vec::new() };
-        if member.health.is_in_doubt() || member.heard_at > Some(call.started + part_ms) {
+        if member.health.is_in_doubt() || member.heard_at > Some(early_end(call)) {
             return Vec::new();
         }
         // If the member refutes the doubt, the ping shows whether this host can call it.
@@ -324,6 +326,11 @@ impl Detector {
             self.doubts.insert(tag);
         }
     }
+}
+
+/// The time until which a sign of life is too early to outweigh the silence of a call.
+const fn early_end(call: &Call) -> u64 {
+    call.started + call.callee.timeout_ms / EARLY_PARTS
 }
 
 fn follow_stops(host: &mut Host, members: &mut Members) {
@@ -370,10 +377,13 @@ pub(super) fn is_needed(members: &Members, call: &Call) -> bool {
         return true;
     }
     let Some(member) = call.callee.member.and_then(|it| members.get(it)) else { return false };
-    if call.purpose == Purpose::Check {
-        member.health.is_in_doubt() && member.heard_at <= Some(call.started)
-    } else {
-        member.health == Health::Failed || member.heard_at <= Some(call.started)
+    let is_unheard = member.heard_at <= Some(call.started);
+    match member.health {
+        // A `Recall` would accept a witness that knows nothing of the doubt.
+        Health::CutOff | Health::Doubted => call.purpose == Purpose::Check && is_unheard,
+        Health::Alive | Health::Cleared => call.purpose == Purpose::Recall && is_unheard,
+        Health::Failed => call.purpose == Purpose::Recall,
+        Health::Stopped => false,
     }
 }
 

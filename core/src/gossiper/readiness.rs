@@ -8,9 +8,12 @@
 //! its seeds may yet find one, so it delays the host too, but for at most half a failure timeout.
 
 use crate::gossiper::config::Pace;
+use crate::ground::membership::Status;
+use crate::state::view::View;
 use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
+use crate::wire::short::ShortId;
 
 /// The intervals that a host waits before it takes its cluster to be new.
 const QUIET_INTERVALS: u64 = 3;
@@ -21,6 +24,8 @@ pub(super) struct Readiness {
     stage: Stage,
     /// The time until which a ready peer counts as present. Only ready peers are a source then.
     ready_peer_until: u64,
+    /// The last ready peer that has answered a round, and its generation.
+    source: Option<(ShortId, u64)>,
     /// The last time at which this host waited for its seeds, or had a sign of a running cluster.
     unsure_at: u64,
     /// The last time at which a peer waited for its seeds.
@@ -39,6 +44,7 @@ impl Readiness {
             pace,
             stage: Stage::Starting,
             ready_peer_until: 0,
+            source: None,
             unsure_at: 0,
             peer_starting_at: 0,
             left: u64::MAX,
@@ -72,9 +78,14 @@ impl Readiness {
         }
     }
 
-    /// Records that a transfer is under way. A ready peer may send no round for all that time.
-    pub(super) const fn on_transfer(&mut self, now: u64) {
-        if now < self.ready_peer_until {
+    /// Keeps counting the peer from which the host has begun to load as present, even if that has
+    /// failed. The host knows that it lacks keys, and may itself be cut off.
+    pub(super) fn follow_source(&mut self, view: &View, now: u64) {
+        if let Some((short, generation)) = self.source
+            && let Some(copy) = view.copies.at(short)
+            && copy.generation == generation
+            && copy.status == Status::Present
+        {
             self.ready_peer_until = now + self.pace.timeout_ms;
         }
     }
@@ -101,6 +112,9 @@ impl Readiness {
     /// Reads the SynAck to a call. The host has applied all its updates.
     pub(super) fn on_answer(&mut self, answer: &Message<'_>, now: u64) {
         let stage = Extensions::stage(answer);
+        if stage == Stage::Ready {
+            self.source = Some((answer.sender.short, answer.sender.generation));
+        }
         if answer.more.is_some() {
             return;
         }

@@ -129,7 +129,10 @@ impl Replier<'_> {
             CallSection::Probe { token, member } => {
                 // The sender cannot reach `member`. Ping that member, and reply at once with the
                 // age of its last answer. The sender's next probe gets the ping's result.
-                self.call(self.members.undoubted(member)?.callee(), Purpose::Witness);
+                let callee = self.members.undoubted(member)?.callee();
+                if !self.members.is_relayed(member) {
+                    self.call(callee, Purpose::Witness);
+                }
                 let age_ms = detector::silence_ms(self.members, member, self.now)?;
                 Some(CallSection::Witness { token, age_ms })
             }

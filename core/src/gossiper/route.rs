@@ -80,9 +80,9 @@ impl Route {
         self.bypassed_at.is_some_and(|at| at + ms <= now)
     }
 
-    /// Records that a call which began at `started` has had no answer.
-    pub(super) fn on_silence(&mut self, started: u64) {
-        self.answered_at.take_if(|at| *at <= started);
+    /// Records that a call has had no answer. The answers up to `time` then no longer count.
+    pub(super) fn on_silence(&mut self, time: u64) {
+        self.answered_at.take_if(|at| *at <= time);
     }
 
     /// Records that another host has answered a call to the member.

@@ -84,7 +84,8 @@ impl Schedule {
     ) -> Vec<(Callee, Purpose)> {
         let mut calls = Vec::new();
         let has_overdue = turn.calls.has_overdue();
-        // The chosen member may be down like the overdue one. So call two that have answered.
+        // The chosen member may be down like the overdue one, and a doubt should spread fast. So
+        // call two more, which have answered.
         let mut substitutes = if has_overdue { 2 } else { 0 };
         if let Some(member) = partners::for_interval(members, turn.interval) {
             // A limited link has room for only one call in vain at a time.

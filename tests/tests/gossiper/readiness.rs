@@ -237,3 +237,16 @@ fn seeds_that_restart_together_with_new_ids_find_their_cluster() {
         net.watch(20_000, |_, it| assert!(!it.is_ready() || has_shared("flag")(it)));
     });
 }
+
+#[test]
+fn seeds_that_are_cut_off_while_they_load_found_no_cluster() {
+    let net = &mut cluster(1, 1);
+    share(net, 0, "large", &vec![7; 300_000]);
+    net.run(1_000);
+    (0..2).for_each(|_| join(net, |it| it.seeds = vec![name(0), name(1), name(2)]));
+    net.run(60);
+    net.loss = Box::new(|from, to| f64::from(from * to == 0));
+    net.watch(120_000, |at, it| assert!(at == 0 || !it.is_ready(), "{at} is ready"));
+    net.loss = Box::new(|_, _| 0.0);
+    net.until(15_000, Member::is_ready).expect("readiness");
+}
