@@ -85,15 +85,18 @@ pub(super) fn for_push(
 
 /// Picks members that this host can call, and that may be able to call `suspect`.
 pub(super) fn witnesses(members: &Members, rng: &mut Rng, suspect: ShortId) -> Vec<Callee> {
-    let is_fit = |it| it != suspect && members.undoubted(it).is_some() && members.is_callable(it);
-    let is_direct = |it| is_fit(it) && members.is_direct(it);
+    let is_other = |it| it != suspect && members.undoubted(it).is_some();
+    let is_fit = |it| is_other(it) && members.is_callable(it);
     let mut witnesses = Vec::new();
     if members.neighbours().has_any(suspect) {
-        let is_neighbour = |it| is_direct(it) && members.neighbours().are_linked(suspect, it);
+        // Any other witness would rely on these, even while they are slow to answer.
+        let is_neighbour = |it| {
+            is_other(it) && members.is_direct(it) && members.neighbours().are_linked(suspect, it)
+        };
         witnesses = pick(members, rng, WITNESSES, is_neighbour);
     }
     if witnesses.is_empty() {
-        witnesses = pick(members, rng, WITNESSES, is_direct);
+        witnesses = pick(members, rng, WITNESSES, |it| is_fit(it) && members.is_direct(it));
     }
     if witnesses.is_empty() {
         witnesses = pick(members, rng, WITNESSES, is_fit);

@@ -253,18 +253,21 @@ fn devices_that_share_a_network_behind_nat_come_to_rest() {
 
 #[test]
 fn a_device_fails_although_its_relay_is_in_a_crash_loop() {
-    seeds(4, |seed| {
-        let net = &mut fleet(seed, 1, 8, 0);
+    seeds(6, |seed| {
+        let net = &mut fleet(seed, 2, 8, 0);
         net.run(60_000);
-        net.stop(1);
-        for _ in 0..10 {
+        (2..5).for_each(|at| net.stop(at));
+        let up_ms = [1_000, 3_000][seed as usize % 2];
+        for _ in 0..15 {
             net.stop(0);
-            net.run(1_000);
+            net.run(4_000 - up_ms);
             net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
             net.pump(0);
-            net.run(3_000);
+            net.run(up_ms);
         }
-        assert!((2..=8).all(|at| has_failed(1)(&net.processes[at])));
+        for at in [1].into_iter().chain(5..10) {
+            assert!((2..5).all(|id| has_failed(id)(&net.processes[at])), "at {at}");
+        }
     });
 }
 
