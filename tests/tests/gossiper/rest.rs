@@ -81,8 +81,8 @@ fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
 
         let writer = rng.usize(servers..servers + devices);
         set(net, writer, "news", b"1");
-        // Among many servers, a push can miss one.
-        let max_ms = if servers <= 3 { 40 } else { 3_000 };
+        // Among many servers, a push can miss one. A limit can leave no room for it.
+        let max_ms = if servers <= 3 && limit == 0 { 40 } else { 3_000 };
         net.until(max_ms, |it| it.get(writer, "news").is_some()).expect("the write");
 
         net.loss = Box::new(move |_, _| if limit == 0 { 0.1 } else { 0.0 });
