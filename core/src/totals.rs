@@ -286,7 +286,7 @@ impl Totals {
         let sum = total.map(|total| total.sum(now_ms)).unwrap_or_default();
         // The first add opens the time window of the total, and later adds join it.
         let window = sum.window.unwrap_or_else(|| {
-            let cleared = index.clears().strongest(&whole).map_or(0, |(_, clear)| clear.before);
+            let cleared = index.clears().lowest_stamp(&whole);
             let end_ms = now_ms.saturating_add(millis(ttl)).min(MAX_VERSION - GRACE_MS);
             Window {
                 start_ms: now_ms,

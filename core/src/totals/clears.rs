@@ -15,6 +15,9 @@ pub(super) struct Clears {
     /// The lengths of the keys in `prefixes`, and perhaps of removed keys. A lookup tries no other.
     lens: BTreeSet<usize>,
     weight: usize,
+    /// The highest `before` of the clears that have expired here, until such a clear returns. If
+    /// this host's clock was ahead, its peers still have them.
+    expired_before: u64,
 }
 
 impl Clears {
@@ -27,6 +30,11 @@ impl Clears {
         let prefixes = self.lens.iter().filter_map(|len| self.prefixes.get(name.get(..*len)?));
         let all = self.names.get(name).into_iter().chain(prefixes);
         all.filter_map(|it| Some((it, it.clear()?))).max_by_key(|(_, clear)| clear.before)
+    }
+
+    /// The lowest stamp that no clear ends for a new window of a total.
+    pub(super) fn lowest_stamp(&self, name: &[u8]) -> u64 {
+        self.strongest(name).map_or(0, |(_, clear)| clear.before).max(self.expired_before)
     }
 
     pub(super) fn get(&self, name: &[u8], reach: Reach) -> Option<Clear> {
@@ -46,6 +54,9 @@ impl Clears {
         let Clear { before, keep_ms, .. } = old.unwrap_or(new);
         let new =
             Clear { before: before.max(new.before), keep_ms: keep_ms.max(new.keep_ms), ..new };
+        if new.before == self.expired_before {
+            self.expired_before = 0;
+        }
         if old.is_none() {
             self.weight += weight(name.whole);
         }
@@ -65,6 +76,22 @@ impl Clears {
     /// The clears of the single names that start with a prefix.
     pub(super) fn below<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = &'a Arc<Record>> {
         self.names.values().filter(|it| it.whole.starts_with(prefix))
+    }
+
+    pub(super) fn drop_expired(
+        &mut self,
+        records: &mut Records,
+        mut has_expired: impl FnMut(Clear) -> bool,
+    ) {
+        let mut before = self.expired_before;
+        self.drop_where(records, |_, clear| {
+            let is_gone = has_expired(clear);
+            if is_gone {
+                before = before.max(clear.before);
+            }
+            is_gone
+        });
+        self.expired_before = before;
     }
 
     pub(super) fn drop_where(

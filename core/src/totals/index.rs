@@ -224,7 +224,7 @@ impl Index {
             }
             last.is_some()
         });
-        self.clears.drop_where(&mut self.records, |_, it| {
+        self.clears.drop_expired(&mut self.records, |it| {
             is_gone(it.before.min(it.keep_ms), 0, Fact::Clear(it).expiry_ms())
         });
         if self.totals.len() <= self.totals.capacity() / 4 {

@@ -689,3 +689,20 @@ fn the_totals_that_have_ended_during_a_long_stop_count_towards_no_limit() {
     tick(&mut a, 86_400);
     assert_eq!(a.room_of_totals().map(|it| it.used), [0, 0]);
 }
+
+#[test]
+fn an_add_counts_after_a_corrected_clock_has_outrun_its_own_clear() {
+    let mut a = start("a", 1, 3_600, Limits::default());
+    let mut b = host("b");
+    add(&mut a, 1);
+    a.clear_total(b"hits/", b"alice").expect("a writable host");
+    for second in 0..200 {
+        tick(&mut a, 3_600 + second);
+        tick(&mut b, second);
+        sync(&mut a, &mut b);
+    }
+    tick(&mut a, 200);
+    add(&mut a, 2);
+    sync(&mut a, &mut b);
+    assert_eq!([get(&a), get(&b)], [2, 2]);
+}
