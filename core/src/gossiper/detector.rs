@@ -387,11 +387,13 @@ pub(super) fn is_needed(members: &Members, call: &Call) -> bool {
     }
 }
 
-/// Whether a witness could prevent a doubt about a member, and none just has.
+/// Whether a witness could prevent a doubt about a member, and none just has. After a recent
+/// answer, the member's link is more likely full than closed, and further pings would add to that.
 pub(super) fn needs_witness(members: &Members, short: ShortId, now: u64) -> bool {
     let Some(member) = members.get(short) else { return false };
     let is_stale = |heard_at| heard_at + member.watch_ms / EARLY_PARTS <= now;
-    !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
+    let has_answered = member.route.answered_at().is_some_and(|at| now < at + member.watch_ms);
+    !has_answered && !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
 }
 
 /// What this host can say as a witness: the time since a member's last answer. The neighbours of a

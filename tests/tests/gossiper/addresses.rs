@@ -69,10 +69,11 @@ fn a_member_behind_nat_is_called_where_it_answers() {
         set(net, 3, "log", &vec![7; 100_000]);
         net.until(2_000, |it| it.get(3, "log").is_some()).expect("the value");
         stay_alive(net, 0, 60_000);
-        let Member { host, gossiper: Some(gossiper), .. } = &net.processes[0] else {
-            unreachable!()
+        // If the member has named a relay, only that one needs its true address.
+        let has_true_addresses = |Member { host, gossiper, .. }: &Member| {
+            let members = gossiper.as_ref().expect("a gossiper").members(host);
+            members.into_iter().map(|it| it.address).eq((0..4).map(|at| Some(name(at))))
         };
-        let addresses = gossiper.members(host).into_iter().map(|it| it.address);
-        assert!(addresses.eq((0..4).map(|at| Some(name(at)))));
+        assert!(net.processes[..3].iter().any(has_true_addresses));
     });
 }

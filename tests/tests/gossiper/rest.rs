@@ -258,7 +258,8 @@ fn a_device_fails_although_its_relay_is_in_a_crash_loop() {
         net.run(60_000);
         (2..5).for_each(|at| net.stop(at));
         let up_ms = [1_000, 3_000][seed as usize % 2];
-        for _ in 0..15 {
+        // The others check a relayed member only now and then.
+        for _ in 0..40 {
             net.stop(0);
             net.run(4_000 - up_ms);
             net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
