@@ -2,12 +2,12 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`], [`member`] | who has a gossiper, by the [cards](card), and who can be called |
-//! | [`detector`] | who is alive, from answers and cards |
+//! | [`members`], [`member`] | which members have a [card](card), and which can be called |
+//! | [`detector`] | which members are alive, from answers and cards |
 //! | [`own_card`] | which doubts and relays this host publishes |
 //! | [`cardless`] | whether a member without a card may have a gossiper |
 //! | [`route`] | at which address to call a member, and whether its link has room |
-//! | [`relays`] | who watches a member that some others cannot call |
+//! | [`relays`] | which neighbours watch a member that some others cannot call |
 //! | [`partners`] | which members get a call or a push |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`clock`], [`schedule`] | how much time has passed, and when an interval starts |
@@ -802,7 +802,7 @@ impl Gossiper {
         }
     }
 
-    /// Tells other members of a call that is still without an answer.
+    /// Asks a witness, publishes a doubt or pings further members, as far as an attempt needs that.
     fn follow_attempt(&mut self, host: &mut Host, attempt: &Attempt, terms: &Terms) {
         let Some(member) = attempt.callee.member else { return };
         let needs_witness = attempt.purpose.is_for_suspect()

@@ -79,7 +79,7 @@ pub(super) enum Purpose {
     /// The last call to a suspected member before it counts as failed. It starts late, because
     /// most members refute the suspicion by themselves.
     Check,
-    /// Pings, also through other members, to a member that may be dead. A witness ends them.
+    /// A call to a member that may be dead, also through witnesses. Any fresh answer ends it.
     Recall,
 }
 
@@ -160,7 +160,7 @@ pub(super) struct Probe {
     pub(super) section: CallSection,
     /// The random seed that picks the witnesses of this call.
     pub(super) seed: u64,
-    /// The witnesses take turns.
+    /// The number of the attempt, which selects one of those witnesses.
     pub(super) turn: usize,
 }
 

@@ -105,7 +105,7 @@ impl Card {
         Some(Card { address, timeout_ms, bytes_per_second, doubts, relays, misses, is_stopped })
     }
 
-    /// A hash of the card's owner and its relays. So any other choice of relays answers a miss.
+    /// A hash of the card's owner and its relays. A miss stops matching when the relays change.
     pub(super) fn miss_tag(&self, owner: ShortId) -> Tag {
         self.relays.iter().fold(owner, |tag, relay| keyed_hash(tag, *relay, b""))
     }

@@ -45,7 +45,7 @@ pub(super) struct Detector {
     next_look: u64,
 }
 
-// What the cards say.
+// Reading the doubts and the relays on the cards.
 impl Detector {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: &Pace) -> Self {
         let mut own = OwnCard::new(address, pace);
@@ -179,7 +179,7 @@ impl Detector {
     }
 }
 
-// What the calls show.
+// Judging members by their answers and their silence.
 impl Detector {
     /// Records that a member has answered a call to `called`. Returns whether its address changes.
     pub(super) fn on_answer(
@@ -396,8 +396,8 @@ pub(super) fn needs_witness(members: &Members, short: ShortId, now: u64) -> bool
     !has_answered && !members.is_relayed(short) && member.heard_at.is_none_or(is_stale)
 }
 
-/// What this host can say as a witness: the time since a member's last answer. The neighbours of a
-/// relayed member would have doubted it within its failure timeout.
+/// The time since a member's last answer, which this host reports as a witness. For a relayed
+/// member, this is its failure timeout, because its neighbours would have doubted it by then.
 pub(super) fn silence_ms(members: &Members, short: ShortId, now: u64) -> Option<u64> {
     let member = members.get(short)?;
     if members.is_relayed(short) {

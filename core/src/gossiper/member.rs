@@ -49,8 +49,8 @@ pub(super) struct Member {
     /// The time of its last sign of life: an answer, also to a witness, or a new version.
     pub(super) heard_at: Option<u64>,
     pub(super) route: Route,
-    /// The lowest failure timeout among the member and those whose relay it is. Their deaths would
-    /// go unnoticed while it is dead too.
+    /// The timeout for calls to the member. For a relay, this is the lowest failure timeout among
+    /// itself and the members that name it, because a dead relay cannot report their deaths.
     pub(super) watch_ms: u64,
     /// Until this time, the member gets no ping because another one is slow to answer.
     pub(super) spared_until: u64,

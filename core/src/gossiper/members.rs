@@ -42,7 +42,7 @@ pub(super) struct Members {
     connected: BTreeSet<ShortId>,
 }
 
-// Who the members are.
+// The list of members, read from their cards.
 impl Members {
     pub(super) fn new(view: &View, pace: Pace) -> Self {
         Members {
