@@ -250,7 +250,8 @@ impl<'a> SharedMut<'a> {
     /// that is safe. `has_all` is whether the message has shown that this host lacks no shared
     /// write of the sender. `suspects` are the [old values](revivals) that the sender lacks.
     pub(crate) fn learn(
-        &mut self,
+        mut self,
+        sink: &'a mut impl SharedSink,
         message: &Message<'_>,
         has_all: bool,
         suspects: &[revivals::Value],
@@ -281,7 +282,8 @@ impl<'a> SharedMut<'a> {
         if !may_take {
             return;
         }
-        self.inherit_ledger(page.forgotten, Span::all(page.spans));
+        let spans = Vec::from_iter(Span::all(page.spans));
+        self.inherit_ledger(page.forgotten, spans.iter().copied());
         // An Ack with a ledger is a push, sent outside of a round. It does not show what its sender
         // lacks, and must stay cheap. So leave `settle_ledger` to the next tick or round.
         if message.kind != Kind::Ack {
@@ -289,6 +291,10 @@ impl<'a> SharedMut<'a> {
                 self.revivals.on_agreement(self.keys.read().view, &message.sender, page.forgotten);
             }
             self.settle_ledger();
+        }
+        let mut writer = self.writer(sink);
+        for span in spans {
+            writer.review_set_aside(span);
         }
     }
 

@@ -139,7 +139,7 @@ impl Host {
         if answer.message.is_some() {
             state.shared_mut().take_objections(message.sender.short);
         }
-        state.shared_mut().learn(message, answer.has_all_shared, &answer.suspects);
+        state.shared_mut().learn(sinks, message, answer.has_all_shared, &answer.suspects);
         self.unheard.clear();
         self.messages.close(&mut state.view, message, answer.cx.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);

@@ -115,11 +115,15 @@ impl Ledger {
         version: u64,
         is_ahead: impl Fn(u64) -> bool,
     ) -> Option<Objection> {
-        if self.spans.of_key(key).is_some_and(|span| version <= span.to && !is_ahead(span.to)) {
-            return Some(Objection { key, version, span: (version, version) });
+        // The writer's span comes first. The span of the key may rest on an objection with it.
+        if let Some(span) = self.of_writer(writer, version)
+            && !is_ahead(span.to)
+        {
+            return Some(Objection { key, version, span: (span.from, span.to) });
         }
-        let span = self.of_writer(writer, version).filter(|span| !is_ahead(span.to))?;
-        Some(Objection { key, version, span: (span.from, span.to) })
+        let span = self.spans.of_key(key)?;
+        let is_dead = version <= span.to && !is_ahead(span.to);
+        is_dead.then_some(Objection { key, version, span: (version, version) })
     }
 
     pub(crate) fn object(&mut self, peer: ShortId, objection: Objection) {

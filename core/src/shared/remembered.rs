@@ -10,6 +10,7 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
+use core::ops::RangeInclusive;
 
 use crate::shared::key::Withheld;
 use crate::wire::shared::{SharedValue, time_of};
@@ -289,6 +290,12 @@ impl Remembered {
     /// The number of keys that are [`Withheld::Dead`], and the newest of them.
     pub(crate) fn dead(&self) -> Option<(usize, ShortId)> {
         self.dead.last().map(|(_, short)| (self.dead.len(), *short))
+    }
+
+    /// The keys that are [`Withheld::Dead`], and have one of these versions.
+    pub(super) fn dead_in(&self, versions: RangeInclusive<u64>) -> impl Iterator<Item = ShortId> {
+        let places = (*versions.start(), 0)..=(*versions.end(), ShortId::MAX);
+        self.dead.range(places).map(|(_, short)| *short)
     }
 
     /// The lowest version among the keys that are [`Withheld::Ahead`], and its key.

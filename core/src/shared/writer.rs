@@ -309,23 +309,13 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             return;
         }
         let writer = self.keys.env().short(write.writer);
-        // A span of a writer proves only the end of values that its process has written. If an
-        // earlier process with this id has made it, a clock was wrong. A value of this process is
-        // then not dead, so it is written again, above that span.
-        let is_own = copy.is_written_here && write.writer == self.keys.own.id;
-        let is_span_of_writer = span != (version, version);
-        if is_own
-            && is_span_of_writer
-            && !self.keys.index.own_span.has_made(self.keys.read().view.ledger(), span)
-        {
-            let name = copy.key.to_vec();
-            let value = write.value.map(<[u8]>::to_vec);
-            // Without the present time, the value still loses to the writes after that span.
-            let now = Duration::ZERO;
-            let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
-            if self.write(span.1, draft).is_ok() {
-                return;
-            }
+        // An objection without a span can come from a host that has only passed it on.
+        let span = match span == (version, version) {
+            true => self.keys.read().view.ledger().span_around(writer, version),
+            false => span,
+        };
+        if span != (version, version) && self.write_above(span, key) {
+            return;
         }
         self.keys.mark(key, Some(Withheld::Dead), true);
         // The peer may end before this host has its ledger, or before other hosts hear from it.
@@ -333,5 +323,38 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         ledger.add(Span { key, writer, from: version, to: version });
         ledger.note_forgotten(MAX_VERSION.min(version + 1));
         self.sink.on_shared_change(self.keys.own.short, key, version);
+    }
+
+    /// Reviews the values that are set aside, because the ledger has taken a span of a peer. The
+    /// objections to them may have rested on that span.
+    pub(super) fn review_set_aside(&mut self, span: Span) {
+        let is_own_id = span.key == 0 && span.writer == self.keys.own.short;
+        if is_own_id && self.keys.read().too_far_ahead(span.to).is_none() {
+            for key in Vec::from_iter(self.keys.remembered().dead_in(span.from..=span.to)) {
+                self.write_above((span.from, span.to), key);
+            }
+        }
+    }
+
+    /// Writes a value of this process again, above a `span` of its id that covers it, unless this
+    /// process has made that span. Returns whether it has written.
+    ///
+    /// A span of a writer proves only the end of values that its process has written. If an earlier
+    /// process with this id has made it, a clock was wrong, and the value is not dead.
+    fn write_above(&mut self, span: (u64, u64), key: ShortId) -> bool {
+        let Some(copy) = self.keys.get(key) else { return false };
+        let Some(write) = copy.write() else { return false };
+        let is_own = copy.is_written_here && write.writer == self.keys.own.id;
+        let is_replaced = self.writes.unsaved.contains_key(copy.key);
+        let ledger = self.keys.read().view.ledger();
+        if !is_own || is_replaced || self.keys.index.own_span.has_made(ledger, span) {
+            return false;
+        }
+        let name = copy.key.to_vec();
+        let value = write.value.map(<[u8]>::to_vec);
+        // Without the present time, the value still loses to the writes after that span.
+        let now = Duration::ZERO;
+        let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
+        self.write(span.1, draft).is_ok()
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Host, Mode, Rounds};
+use plasmid_core::{Config, Host, Limits, Mode, Rounds};
 use plasmid_tests::kit::{self, A, B, Link, host_with};
 use plasmid_tests::seeds::first_seed;
 
@@ -404,12 +404,7 @@ fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
 #[test]
 fn a_successor_whose_clock_is_set_back_loses_no_write() {
     let time = Time::new();
-    let (mut member, mut first) = (time.start("member"), time.start("worker"));
-    overflow(&mut first);
-    time.pass(60_000);
-    overflow(&mut first);
-    rounds(&mut first, &mut member, 2);
-    let mut second = time.start_with("worker", config(), 30_000);
+    let (mut member, mut second) = member_and_early_successor(&time);
     set(&mut second, "early");
     rounds(&mut second, &mut member, 3);
     set(&mut second, "late");
@@ -417,15 +412,86 @@ fn a_successor_whose_clock_is_set_back_loses_no_write() {
     assert!(has(&member, "early") && has(&member, "late"));
 }
 
-#[test]
-fn a_value_that_a_successor_writes_again_still_loses_to_a_later_write() {
-    let time = Time::new();
-    let (mut member, mut first) = (time.start("member"), time.start("worker"));
+/// Returns a member, and a process whose clock is within the span that its id has at that member.
+fn member_and_early_successor(time: &Time) -> (Host, Host) {
+    let mut member = time.start("member");
+    let mut first = time.start("worker");
     overflow(&mut first);
     time.pass(60_000);
     overflow(&mut first);
     rounds(&mut first, &mut member, 2);
-    let mut second = time.start_with("worker", config(), 30_000);
+    (member, time.start_with("worker", config(), 30_000))
+}
+
+#[test]
+fn a_successor_loses_no_write_to_an_objection_that_a_host_passes_on_without_its_span() {
+    for has_span_first in [false, true] {
+        let time = Time::new();
+        let (mut member, mut second) = member_and_early_successor(&time);
+        let mut other = time.start("other");
+        set(&mut second, "early");
+        rounds(&mut second, &mut other, 1);
+        datagrams(&mut member, &mut other, 60_000, 5);
+        assert_eq!(set_aside(&other), ["early"]);
+        if has_span_first {
+            Link::new([&mut second, &mut member], Rounds::Many, Mode::Pull).round();
+            Link::new([&mut second, &mut member], Rounds::Many, Mode::Pull).round();
+        }
+        rounds(&mut second, &mut other, 2);
+        assert_eq!(has(&second, "early"), has_span_first);
+        rounds(&mut second, &mut member, 3);
+        rounds(&mut second, &mut other, 1);
+        assert!(has(&second, "early") && has(&member, "early") && has(&other, "early"));
+    }
+}
+
+#[test]
+fn an_objection_names_the_span_of_the_writer_although_the_key_has_a_span_too() {
+    let time = Time::new();
+    let mut member = member_and_early_successor(&time).0;
+    let limits = Limits { value_bytes: 100, ..config().limits };
+    let mut second = time.start_with("worker", Config { limits, ..config() }, 30_000);
+    let mut other = time.start_with("other", config(), 40_000);
+    set(&mut other, "early");
+    set(&mut second, "early");
+    rounds(&mut other, &mut second, 1);
+    rounds(&mut other, &mut member, 3);
+    assert_eq!(set_aside(&other), ["early"]);
+    // The successor refuses this value, so it never takes the member's ledger.
+    member.set_shared(b"large", &[7; 200], None).expect("a small value");
+    rounds(&mut second, &mut member, 3);
+    assert!(has(&second, "early") && has(&member, "early"));
+}
+
+#[test]
+fn a_value_that_a_successor_writes_again_replaces_no_write_that_waits_for_the_disk() {
+    let now = |seconds: u64| Duration::from_secs(1_766_000_000 + seconds);
+    let mut member = host_with("member", config());
+    let mut first = host_with("worker", config());
+    member.tick(now(120));
+    for seconds in [0, 60, 120] {
+        first.tick(now(seconds));
+        overflow(&mut first);
+    }
+    rounds(&mut first, &mut member, 2);
+
+    let recovery = Recovery::new(b"worker", kit::process(2, 2), config(), Durability::Full);
+    let mut second = recovery.and_then(Recovery::finish).expect("a valid id");
+    second.tick(now(30));
+    set(&mut second, "flag");
+    save(&mut second);
+    second.set_shared(b"flag", b"newer", None).expect("a small value");
+    for _ in 0..3 {
+        rounds(&mut second, &mut member, 2);
+        save(&mut second);
+    }
+    assert_eq!(member.view().get_shared(b"flag"), Some(&b"newer"[..]));
+}
+
+#[test]
+fn a_value_that_a_successor_writes_again_still_loses_to_a_later_write() {
+    let time = Time::new();
+    let (mut member, mut second) = member_and_early_successor(&time);
     set(&mut second, "flag");
     time.pass(10_000);
     let mut other = time.start("other");
