@@ -1,7 +1,9 @@
 //! Random deployments, with partitions, outdated files, limits, late clocks and new members.
 //!
 //! Host 0, the *keeper*, never loses state: it restarts from its current disk, or hands over to a
-//! new process. So no value that it has seen replaced may be live in the end.
+//! new process. So no value that it has seen replaced may be live in the end. There is one
+//! exception: a value that a later process with the id of its writer has overwritten. Only that
+//! process enters it into its ledger, and can lose its state before the keeper has taken that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,6 +36,8 @@ struct Run {
     kept: BTreeSet<Write>,
     dead: BTreeSet<Write>,
     set_aside: BTreeSet<Write>,
+    /// The values that a process has loaded, and whose writer has had its id. Each has that id.
+    inherited: BTreeMap<Write, Vec<u8>>,
 }
 
 #[test]
@@ -61,9 +65,20 @@ impl Run {
         let start = |at: usize| time.start_with(&format!("m{at}"), config(), behind_ms[at]);
         let mut hosts: Vec<Host> = (0..HOSTS).map(start).collect();
         let disks = hosts.iter_mut().map(Disk::new).collect();
-        let (sides, backups) = ([false; HOSTS], vec![None; HOSTS]);
-        let (newest, kept, dead, set_aside) = Default::default();
-        Run { rng, time, hosts, disks, behind_ms, sides, backups, newest, kept, dead, set_aside }
+        Run {
+            rng,
+            time,
+            hosts,
+            disks,
+            behind_ms,
+            sides: [false; HOSTS],
+            backups: vec![None; HOSTS],
+            newest: BTreeMap::new(),
+            kept: BTreeSet::new(),
+            dead: BTreeSet::new(),
+            set_aside: BTreeSet::new(),
+            inherited: BTreeMap::new(),
+        }
     }
 
     fn step(&mut self) {
@@ -95,6 +110,9 @@ impl Run {
                     _ => rng.choice(self.disks[at].forms(host)).expect("three forms"),
                 };
                 *host = time.restore(&id, &stored, self.behind_ms[at]);
+                for write in host.view().shared_writes().filter(|it| it.writer == host.id()) {
+                    self.inherited.insert((write.key.to_vec(), write.version), host.id().into());
+                }
                 self.disks[at] = Disk::new(host);
             }
             38..40 => {
@@ -122,8 +140,11 @@ impl Run {
             self.set_aside.insert((write.key.to_vec(), write.version));
         }
         let keeper = self.hosts[0].view();
-        let is_replaced = |(key, version): &&Write| {
-            keeper.shared_write(key).is_some_and(|write| write.version > *version)
+        let is_replaced = |old: &&Write| {
+            let Some(new) = keeper.shared_write(&old.0) else { return false };
+            let is_by_successor = self.inherited.get(old).is_some_and(|id| id == new.writer);
+            let is_overwrite = new.value.is_some() && new.end_ms.is_none();
+            new.version > old.1 && !(is_by_successor && is_overwrite)
         };
         self.dead.extend(self.kept.iter().filter(is_replaced).cloned());
         self.kept = values(&self.hosts[0]);
