@@ -105,6 +105,14 @@ impl Lacks {
         self.listed.iter().any(|lack| lack.is_shared && lack.from == lack.to)
     }
 
+    /// Whether the peer has more of this host's map in `next`, and still lacks some of it.
+    pub(crate) fn has_own_map_advanced(&self, next: &Lacks, view: &View) -> bool {
+        match (self.of_own_map(view), next.of_own_map(view)) {
+            (Some(before), Some(after)) => before.from < after.from,
+            _ => false,
+        }
+    }
+
     pub(crate) fn remove_own_map(&mut self, view: &View) {
         self.listed.retain(|lack| lack.is_shared || lack.subject.0 != view.own_short());
     }

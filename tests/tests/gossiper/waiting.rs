@@ -254,42 +254,49 @@ impl Rewrites {
 
 search!(a_wait_ends_although_its_value_is_rewritten_faster_than_it_travels, quick: 12, long: 200);
 fn a_wait_ends_although_its_value_is_rewritten_faster_than_it_travels(runs: u64) {
-    super::seeds(runs, |seed| {
-        let rng = &mut Rng::with_seed(seed);
-        let net = &mut cluster(seed);
-        let delay_ms = rng.u64(5..50);
-        net.delay_ms = (delay_ms, delay_ms);
-        let loss = [0.0, 0.1][rng.usize(..2)];
-        net.loss = Box::new(move |_, _| loss);
-        let len = [5_000, 20_000, 100_000][rng.usize(..3)];
-        let every_ms = [20, 50, 300][rng.usize(..3)];
-        let mut rewrites = Rewrites { is_shared: rng.bool(), len, every_ms, count: 0 };
-        for _ in 0..rng.u64(..20) {
-            rewrites.write(net);
-            net.pump(0);
-            net.run(every_ms);
-        }
+    super::seeds(runs, wait_beside_rewrites);
+}
 
+#[test]
+fn a_wait_ends_although_datagrams_overtake_each_offer_of_its_transfer() {
+    wait_beside_rewrites(581_673_415);
+}
+
+fn wait_beside_rewrites(seed: u64) {
+    let rng = &mut Rng::with_seed(seed);
+    let net = &mut cluster(seed);
+    let delay_ms = rng.u64(5..50);
+    net.delay_ms = (delay_ms, delay_ms);
+    let loss = [0.0, 0.1][rng.usize(..2)];
+    net.loss = Box::new(move |_, _| loss);
+    let len = [5_000, 20_000, 100_000][rng.usize(..3)];
+    let every_ms = [20, 50, 300][rng.usize(..3)];
+    let mut rewrites = Rewrites { is_shared: rng.bool(), len, every_ms, count: 0 };
+    for _ in 0..rng.u64(..20) {
         rewrites.write(net);
-        let awaited = rewrites.count;
-        let host = net.processes[0].0.host().clone();
-        let all = Quorum::default().all_peers();
-        let waiting = host.begin_wait_seen_by(None, all).expect("a valid quorum");
-        let mut waited_ms = 0;
-        while !waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal") {
-            assert!(waited_ms < 20_000, "the wait stalls: {rewrites:?}");
-            net.pump(0);
-            net.run(10);
-            waited_ms += 10;
-            if waited_ms % rewrites.every_ms == 0 {
-                rewrites.write(net);
-            }
+        net.pump(0);
+        net.run(every_ms);
+    }
+
+    rewrites.write(net);
+    let awaited = rewrites.count;
+    let host = net.processes[0].0.host().clone();
+    let all = Quorum::default().all_peers();
+    let waiting = host.begin_wait_seen_by(None, all).expect("a valid quorum");
+    let mut waited_ms = 0;
+    while !waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal") {
+        assert!(waited_ms < 20_000, "the wait stalls: {rewrites:?}");
+        net.pump(0);
+        net.run(10);
+        waited_ms += 10;
+        if waited_ms % rewrites.every_ms == 0 {
+            rewrites.write(net);
         }
-        for Program(gossiper) in &net.processes {
-            let number = gossiper.host().read(|it| rewrites.number_at(it)).expect("it is open");
-            assert!(number >= Some(awaited), "{number:?} confirms {awaited}: {rewrites:?}");
-        }
-    });
+    }
+    for Program(gossiper) in &net.processes {
+        let number = gossiper.host().read(|it| rewrites.number_at(it)).expect("it is open");
+        assert!(number >= Some(awaited), "{number:?} confirms {awaited}: {rewrites:?}");
+    }
 }
 
 /// Each value starts with its serial number.
