@@ -90,10 +90,15 @@ fn no_crash_loop_extends_the_start_of_a_cluster(runs: u64) {
         let life_ms = rng.u64(30..6_000);
         let pause_ms = rng.u64(..4_000);
         let has_new_ids = rng.bool();
-        let end_ms = net.now_ms + READY_MS;
+        let start_ms = net.now_ms;
+        let mut end_ms = start_ms + READY_MS;
         for start in 1.. {
             net.run(life_ms.min(end_ms - net.now_ms));
             net.stop(healthy);
+            // A ready member may have keys that the others lack, so they wait a failure timeout.
+            if net.processes[healthy].is_ready() {
+                end_ms = start_ms + READY_MS + 10_000;
+            }
             net.run(pause_ms.min(end_ms - net.now_ms));
             if net.now_ms == end_ms {
                 break;
@@ -106,6 +111,15 @@ fn no_crash_loop_extends_the_start_of_a_cluster(runs: u64) {
         }
         assert!(net.processes[..healthy].iter().all(Member::is_ready));
     });
+}
+
+#[test]
+fn members_found_a_cluster_although_their_seed_has_only_silent_seeds() {
+    let net = &mut Cluster::new(1);
+    join(net, |it| it.seeds = vec![name(NOBODY)]);
+    (0..2).for_each(|_| join(net, |_| {}));
+    net.run(READY_MS);
+    assert!(net.processes[1..].iter().all(Member::is_ready));
 }
 
 search!(a_restarted_seed_finds_its_cluster_among_dead_seeds, quick: 10, long: 300);
