@@ -441,10 +441,10 @@ impl Calls {
         self.open.iter().any(|call| call.is_pulling() || is_round(call))
     }
 
-    /// Whether some member is slow to answer, or is being checked.
-    pub(super) fn has_overdue(&self) -> bool {
-        let is_slow = |call: &Call| call.callee.member.is_some() && call.attempts >= OVERDUE - 1;
-        self.open.iter().any(|call| is_slow(call) || call.purpose == Purpose::Check)
+    /// The members that are slow to answer, or are being checked.
+    pub(super) fn overdue(&self) -> impl Iterator<Item = ShortId> {
+        let is_slow = |it: &&Call| it.attempts >= OVERDUE - 1 || it.purpose == Purpose::Check;
+        self.open.iter().filter(is_slow).filter_map(|call| call.callee.member)
     }
 
     pub(super) fn awaits_seed(&self) -> bool {

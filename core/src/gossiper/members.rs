@@ -379,6 +379,13 @@ impl Members {
         self.connected.contains(&short) && !self.is_neighbour(short) && !self.is_direct(short)
     }
 
+    /// Whether the silence of a member is no sign of its death. It has named other relays than this
+    /// host, and they have no doubt. A way through NAT closes when it is not used.
+    pub(super) fn may_be_out_of_reach(&self, short: ShortId) -> bool {
+        let has_relays = self.undoubted(short).is_some_and(|it| !it.card.relays.is_empty());
+        has_relays && !self.is_neighbour(short)
+    }
+
     /// Whether a member is relayed, or was until it came into doubt.
     pub(super) fn is_left_to_others(&self, short: ShortId) -> bool {
         if !self.neighbours.has_any(short) || self.is_neighbour(short) || self.is_direct(short) {

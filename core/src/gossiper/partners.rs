@@ -121,8 +121,9 @@ pub(super) fn on_overdue(
     now: u64,
 ) -> Vec<Callee> {
     let mut callees = Vec::new();
+    let is_expected = members.may_be_out_of_reach(short);
     let Some(member) = members.get_mut(short) else { return callees };
-    let may_have_died = !member.route.is_broken() && member.heard_at <= Some(started);
+    let is_new = !member.route.is_broken() && member.heard_at <= Some(started);
     if let Some(address) = member.route.on_overdue() {
         callees.push(Callee { address: address.into(), ..member.callee() });
     }
@@ -130,7 +131,7 @@ pub(super) fn on_overdue(
     for relay in member.card.relays.clone() {
         callees.extend(members.undoubted(relay).map(Member::callee));
     }
-    if may_have_died {
+    if is_new && !is_expected {
         callees.extend(spread(members, short, now));
     }
     callees

@@ -83,10 +83,11 @@ impl Schedule {
         rng: &mut Rng,
     ) -> Vec<(Callee, Purpose)> {
         let mut calls = Vec::new();
-        let has_overdue = turn.calls.has_overdue();
+        let has_overdue = turn.calls.overdue().next().is_some();
+        let fears_death = turn.calls.overdue().any(|it| !members.may_be_out_of_reach(it));
         // The chosen member may be down like the overdue one, and a doubt should spread fast. So
         // call two more, which have answered.
-        let mut substitutes = if has_overdue { 2 } else { 0 };
+        let mut substitutes = if fears_death { 2 } else { 0 };
         if let Some(member) = partners::for_interval(members, turn.interval) {
             // A limited link has room for only one call in vain at a time.
             let may_try = self.pace.bytes_per_second == 0 || !has_overdue;

@@ -156,6 +156,22 @@ fn devices_that_write_all_the_time_stop_calling_each_other() {
 }
 
 #[test]
+fn a_way_through_nat_that_closes_causes_few_calls_between_servers() {
+    const SERVERS: usize = 45;
+    let between_servers = |devices| -> usize {
+        let net = &mut fleet(1, SERVERS, devices, 0);
+        net.run(90_000);
+        net.log = Some(Vec::new());
+        net.run(120_000);
+        let log = net.log.take().expect("a log");
+        log.iter().filter(|it| it.from < SERVERS && it.to < SERVERS).count()
+    };
+    let without_devices = between_servers(0);
+    let with_devices = between_servers(9);
+    assert!(with_devices <= without_devices * 105 / 100, "{with_devices}, not {without_devices}");
+}
+
+#[test]
 fn a_device_that_dies_while_it_writes_is_noticed_in_time() {
     seeds(20, |seed| {
         let net = &mut fleet(seed, 1, 5, 0);
