@@ -468,7 +468,8 @@ impl Gossiper {
         host: &'a mut Host,
     ) -> (&'a mut CatchUp, &'a mut Outlet, Surroundings<'a>) {
         // A host that is still loading would have to compare its whole state for each new pull.
-        let has_waiting_news = self.is_ready() && self.waiting.has_news();
+        let has_news = self.waiting.has_news() || self.calls.is_pulling();
+        let has_waiting_news = self.is_ready() && has_news;
         let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
         let stage = readiness.stage();
         (catch_up, outlet, Surroundings { host, members, stage, has_waiting_news, now: *now })

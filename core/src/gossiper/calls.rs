@@ -420,6 +420,10 @@ impl Calls {
         pulls.map(move |call| now.saturating_sub(call.started.max(self.congestion.free_at())))
     }
 
+    pub(super) fn is_pulling(&self) -> bool {
+        self.open.iter().any(Call::is_pulling)
+    }
+
     pub(super) fn is_pulling_from(&self, peer: ShortId) -> bool {
         self.open.iter().any(|call| call.is_pulling() && call.callee.member == Some(peer))
     }

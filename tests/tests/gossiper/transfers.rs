@@ -38,23 +38,30 @@ fn await_leavers(net: &mut Cluster, max_ms: u64) -> Option<u64> {
 
 #[test]
 fn messages_that_fit_into_no_push_pass_a_large_value() {
-    seeds(6, |seed| {
-        let servers = [1, 3][seed as usize % 2];
-        let net = &mut cluster(seed, servers);
-        join_slowly(net);
-        let reader = net.processes[servers].host.subscribe(b"");
-        share(net, 0, "large", &vec![7; 800_000]);
-        net.run(seed % 3 * 10_000 + 1_000);
-        for _ in 0..10 {
-            net.processes[0].host.broadcast(b"", &[7; 1_500]).expect("a message");
-            net.pump(0);
-            net.run(1_000);
-        }
-        net.run(8_000);
-        let messages = net.processes[servers].host.take_messages(reader, 100);
-        assert_eq!(Vec::from_iter(messages.iter().map(|it| it.kind())), [MessageKind::Message; 10]);
-        net.until(60_000, has_shared("large")).expect("the value");
-    });
+    seeds(6, send_messages_beside_a_large_value);
+}
+
+#[test]
+fn a_pull_gives_way_to_news_whose_call_is_still_open() {
+    send_messages_beside_a_large_value(877_179_057);
+}
+
+fn send_messages_beside_a_large_value(seed: u64) {
+    let servers = [1, 3][seed as usize % 2];
+    let net = &mut cluster(seed, servers);
+    join_slowly(net);
+    let reader = net.processes[servers].host.subscribe(b"");
+    share(net, 0, "large", &vec![7; 800_000]);
+    net.run(seed % 3 * 10_000 + 1_000);
+    for _ in 0..10 {
+        net.processes[0].host.broadcast(b"", &[7; 1_500]).expect("a message");
+        net.pump(0);
+        net.run(1_000);
+    }
+    net.run(8_000);
+    let messages = net.processes[servers].host.take_messages(reader, 100);
+    assert_eq!(Vec::from_iter(messages.iter().map(|it| it.kind())), [MessageKind::Message; 10]);
+    net.until(60_000, has_shared("large")).expect("the value");
 }
 
 #[test]
