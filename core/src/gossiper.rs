@@ -11,7 +11,7 @@
 //! | [`partners`] | which members get a call or a push |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`clock`], [`schedule`] | how much time has passed, and when an interval starts |
-//! | [`calls`] | when to repeat a call |
+//! | [`calls`], [`attempts`] | when to repeat a call, and which datagrams it then needs |
 //! | [`congestion`] | when an answer counts as lost |
 //! | [`arrival`], [`replies`] | what a message shows, and what its source gets in return |
 //! | [`pulls`] | from which peer to fetch updates next |
@@ -32,6 +32,7 @@
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
 mod arrival;
+mod attempts;
 mod calls;
 pub(crate) mod card;
 mod cardless;
@@ -72,7 +73,8 @@ use fastrand::Rng;
 use crate::data::Data;
 use crate::error::Error;
 use crate::gossiper::arrival::Arrival;
-use crate::gossiper::calls::{Attempt, Call, Callee, Calls, Purpose};
+use crate::gossiper::attempts::Caller;
+use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
 use crate::gossiper::catch_up::{CatchUp, Path};
 use crate::gossiper::clock::{Clock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
@@ -636,7 +638,7 @@ impl Gossiper {
         host.is_searching = host.is_searching && self.is_searching(host);
         self.update_readiness(host, is_round_due);
         self.push(&mut host.data);
-        self.send_calls(host);
+        self.caller().send_attempts(host);
         if !self.is_ready() {
             self.catch_up.end_needless_pull(host, &mut self.outlet, self.now);
         }
@@ -769,63 +771,18 @@ impl Gossiper {
         }
     }
 
-    fn send_calls(&mut self, host: &mut Host) {
-        while self.outlet.has_room_for_call()
-            && let Some(attempt) = self.calls.next_attempt(self.now)
-        {
-            // A secret that the program has added since the start takes a part of the budget.
-            let mut terms = match host.view().syn_terms(self.pace.budget) {
-                Ok(terms) => terms,
-                Err(error) => {
-                    Problem::CannotSend(error).report(host);
-                    continue;
-                }
-            };
-            terms.call = Some(attempt.section);
-            terms.stage = self.readiness.stage();
-            terms.accepts_channels = stays(host);
-            terms.stream.is_pull = attempt.purpose != Purpose::Confirm
-                && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
-            let is_hopeless = attempt.purpose == Purpose::Check
-                && attempt.callee.member.is_some_and(|it| self.members.is_left_to_others(it));
-            let datagram = if attempt.purpose == Purpose::Confirm
-                && let Some(member) = attempt.callee.member
-                && let Some(page) = self.confirmations.prepare(member, host.view(), terms.budget)
-            {
-                compose::page(&mut host.data, &terms, page)
-            } else if attempt.is_round && !is_hopeless {
-                host.build_syn(&terms)
-            } else {
-                compose::signal(&mut host.data, &terms, attempt.section)
-            };
-            self.outlet.add(&attempt.callee.address, datagram);
-            self.follow_attempt(host, &attempt, &terms);
-        }
-    }
-
-    /// Asks a witness, publishes a doubt or pings further members, as far as an attempt needs that.
-    fn follow_attempt(&mut self, host: &mut Host, attempt: &Attempt, terms: &Terms) {
-        let Some(member) = attempt.callee.member else { return };
-        let needs_witness = attempt.purpose.is_for_suspect()
-            || detector::needs_witness(&self.members, member, self.now);
-        if needs_witness && let Some(probe) = &attempt.probe {
-            let witnesses =
-                partners::witnesses(&self.members, &mut Rng::with_seed(probe.seed), member);
-            if let Some(turn) = probe.turn.checked_rem(witnesses.len()) {
-                let datagram = compose::signal(&mut host.data, terms, probe.section);
-                self.outlet.add(&witnesses[turn].address, datagram);
-            }
-        }
-        if attempt.purpose == Purpose::Check {
-            self.detector.on_check(&mut self.members, member);
-        }
-        // If a member is slow to answer, ping some others too. Members often fail together, and
-        // the rounds alone would take long to reach them all.
-        if attempt.is_overdue {
-            for callee in partners::on_overdue(&mut self.members, member, attempt.started, self.now)
-            {
-                self.call(callee, Purpose::Ping);
-            }
+    fn caller(&mut self) -> Caller<'_> {
+        Caller {
+            pace: self.pace,
+            stage: self.readiness.stage(),
+            rng: &mut self.rng,
+            members: &mut self.members,
+            detector: &mut self.detector,
+            calls: &mut self.calls,
+            catch_up: &self.catch_up,
+            confirmations: &mut self.confirmations,
+            outlet: &mut self.outlet,
+            now: self.now,
         }
     }
 }
