@@ -174,7 +174,7 @@ impl FileDisk {
             _ => failed(error),
         })?;
         let sample = Sample::default();
-        let directory = identify_directory(&*fs, &path);
+        let directory = identify_directory(&*fs, &path).map_err(failed)?;
         Ok(FileDisk { fs, path, directory, current: None, sample, new: None, lineage: None, lock })
     }
 
@@ -209,7 +209,7 @@ impl FileDisk {
         let is_vacant =
             self.fs.stat(&self.path).is_err_and(|it| it.kind() == io::ErrorKind::NotFound);
         Ok(is_vacant
-            && identify_directory(&*self.fs, &self.path) != self.directory
+            && identify_directory(&*self.fs, &self.path)? != self.directory
             && !file.stat()?.is_deleted)
     }
 
@@ -242,7 +242,7 @@ impl FileDisk {
             return Err(taken());
         }
         lock.sync_names_above(directory)?;
-        self.directory = identify_directory(&*self.fs, &self.path);
+        self.directory = identify_directory(&*self.fs, &self.path)?;
         let former = std::mem::replace(&mut self.lock, lock);
         if let Some(lineage) = self.lineage.take() {
             // Somebody may only have moved the former lock file, and could put it back.
@@ -270,8 +270,14 @@ impl FileDisk {
     }
 }
 
-fn identify_directory(fs: &dyn FileSystem, state: &Path) -> Option<[u64; 2]> {
-    Some(fs.stat(state.parent()?).ok()?.identity)
+/// Returns `None` if the directory is gone. Any other error must not look like a move.
+fn identify_directory(fs: &dyn FileSystem, state: &Path) -> io::Result<Option<[u64; 2]>> {
+    let Some(directory) = state.parent() else { return Ok(None) };
+    match fs.stat(directory) {
+        Ok(found) => Ok(Some(found.identity)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
 }
 
 fn taken() -> io::Error {

@@ -1,4 +1,4 @@
-//! Tests of races in which another thread changes the host while the store accesses the disk.
+//! Tests in which another thread changes the host, or the disk fails, while the store accesses it.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::*;
 use crate::store::disk::FileDisk;
 use crate::sys::fake_disk::FakeDisk;
+use crate::sys::file_system::FileSystem as _;
 
 const MS: Duration = Duration::from_millis(1);
 const HOUR: Duration = Duration::from_secs(3600);
@@ -181,4 +182,18 @@ fn no_value_outlives_its_deadline_because_the_file_was_replaced() {
     tick(&host, &mut store, HOUR);
     let keys = |host: &Host| host.participant(b"a").map(|own| own.len());
     assert_eq!(host.read(keys), Ok(Some(1)), "{round} rounds");
+}
+
+#[test]
+fn an_error_of_the_disk_does_not_hide_that_the_file_is_renamed() {
+    for failing_call in 0..20 {
+        let mut disk = Machine::default();
+        let (host, mut store) = disk.open(1, Durability::Full);
+        let volume = disk.0.spawn();
+        volume.rename(Path::new("/state"), Path::new("/state.old")).expect("a file");
+        volume.fail_in(Some(failing_call));
+        let has_succeeded = store.maintain(&host).is_ok();
+        volume.fail_in(None);
+        assert!(!has_succeeded || volume.stat(Path::new("/state")).is_ok(), "{failing_call}");
+    }
 }
