@@ -299,6 +299,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let short = shared_short_id(self.keys.env().cluster, new.key);
         incoming::admit(&mut self.keys, short, &SharedKey { is_written_here, ..*new }, None);
         self.sink.on_shared_change(self.keys.own.short, short, new.version);
+        // The ledger may have taken a span while the write has waited for the disk.
+        if self.keys.get(short).is_some_and(|held| held.is_set_aside()) {
+            self.write_above_ledger(short);
+        }
     }
 
     /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
@@ -310,11 +314,12 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         }
         let writer = self.keys.env().short(write.writer);
         // An objection without a span can come from a host that has only passed it on.
-        let span = match span == (version, version) {
-            true => self.keys.read().view.ledger().span_around(writer, version),
-            false => span,
+        let is_written_again = if span == (version, version) {
+            self.write_above_ledger(key)
+        } else {
+            self.write_above(span, key)
         };
-        if span != (version, version) && self.write_above(span, key) {
+        if is_written_again {
             return;
         }
         self.keys.mark(key, Some(Withheld::Dead), true);
@@ -328,12 +333,18 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     /// Reviews the values that are set aside, because the ledger has taken a span of a peer. The
     /// objections to them may have rested on that span.
     pub(super) fn review_set_aside(&mut self, span: Span) {
-        let is_own_id = span.key == 0 && span.writer == self.keys.own.short;
-        if is_own_id && self.keys.read().too_far_ahead(span.to).is_none() {
+        if span.key == 0 && span.writer == self.keys.own.short {
             for key in Vec::from_iter(self.keys.remembered().dead_in(span.from..=span.to)) {
-                self.write_above((span.from, span.to), key);
+                self.write_above_ledger(key);
             }
         }
+    }
+
+    /// Like [`write_above`](Self::write_above), for the span that this host's ledger has.
+    fn write_above_ledger(&mut self, key: ShortId) -> bool {
+        let Some(SharedKey { version, .. }) = self.keys.get(key) else { return false };
+        let span = self.keys.read().view.ledger().span_around(self.keys.own.short, version);
+        span != (version, version) && self.write_above(span, key)
     }
 
     /// Writes a value of this process again, above a `span` of its id that covers it, unless this

@@ -145,15 +145,23 @@ fn a_successor_with_an_earlier_clock_loses_no_write_that_a_relay_has_set_aside()
     assert!(has(&writer, "flag") && has(&relay, "flag"));
 }
 
+/// Gives a host whose clock only `tick` sets a span of its id, and lets it forget its deletes.
+fn make_span(host: &mut Host, from: Duration, to: Duration) {
+    for time in [from, to] {
+        host.tick(time);
+        set(host, "brief");
+    }
+    host.tick(to + Duration::from_secs(1));
+    delete(host, "brief");
+    overflow(host);
+}
+
 #[test]
 fn a_successor_loses_no_write_when_its_clock_jumps_across_the_span_of_its_id() {
     let hour = |hours: u64| Duration::from_secs(1_766_000_000 + 3600 * hours);
     let [mut member, mut earlier] = ["member", "writer"].map(|id| host_with(id, config()));
     member.tick(hour(6));
-    for time in [hour(3), hour(3) + Duration::from_secs(60), hour(3) + Duration::from_secs(120)] {
-        earlier.tick(time);
-        overflow(&mut earlier);
-    }
+    make_span(&mut earlier, hour(3), hour(3) + Duration::from_secs(60));
     rounds(&mut earlier, &mut member, 2);
     overflow(&mut member);
 
@@ -455,8 +463,9 @@ fn an_objection_names_the_span_of_the_writer_although_the_key_has_a_span_too() {
     set(&mut other, "early");
     set(&mut second, "early");
     rounds(&mut other, &mut second, 1);
-    rounds(&mut other, &mut member, 3);
+    datagrams(&mut member, &mut other, 60_000, 5);
     assert_eq!(set_aside(&other), ["early"]);
+    rounds(&mut other, &mut member, 2);
     // The successor refuses this value, so it never takes the member's ledger.
     member.set_shared(b"large", &[7; 200], None).expect("a small value");
     rounds(&mut second, &mut member, 3);
@@ -469,10 +478,7 @@ fn a_value_that_a_successor_writes_again_replaces_no_write_that_waits_for_the_di
     let mut member = host_with("member", config());
     let mut first = host_with("worker", config());
     member.tick(now(120));
-    for seconds in [0, 60, 120] {
-        first.tick(now(seconds));
-        overflow(&mut first);
-    }
+    make_span(&mut first, now(0), now(60));
     rounds(&mut first, &mut member, 2);
 
     let recovery = Recovery::new(b"worker", kit::process(2, 2), config(), Durability::Full);
