@@ -4,6 +4,9 @@
 //! new process. So no value that it has seen replaced may be live in the end. There is one
 //! exception: a value that a later process with the id of its writer has overwritten. Only that
 //! process enters it into its ledger, and can lose its state before the keeper has taken that.
+//!
+//! No live value may be set aside. That has an exception too: a process starts without a value of
+//! its own id whose time is still ahead of its clock. The span of that process then covers it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -38,6 +41,8 @@ struct Run {
     set_aside: BTreeSet<Write>,
     /// The values that a process has loaded, and whose writer has had its id. Each has that id.
     inherited: BTreeMap<Write, Vec<u8>>,
+    /// The values of its own id that a process has lacked at its start, and that were ahead of it.
+    missed_ahead: BTreeSet<Write>,
 }
 
 #[test]
@@ -78,6 +83,7 @@ impl Run {
             dead: BTreeSet::new(),
             set_aside: BTreeSet::new(),
             inherited: BTreeMap::new(),
+            missed_ahead: BTreeSet::new(),
         }
     }
 
@@ -110,10 +116,8 @@ impl Run {
                     _ => rng.choice(self.disks[at].forms(host)).expect("three forms"),
                 };
                 *host = time.restore(&id, &stored, self.behind_ms[at]);
-                for write in host.view().shared_writes().filter(|it| it.writer == host.id()) {
-                    self.inherited.insert((write.key.to_vec(), write.version), host.id().into());
-                }
                 self.disks[at] = Disk::new(host);
+                self.note_restart(at);
             }
             38..40 => {
                 let value_bytes = if at > 0 && rng.bool() { 100 } else { 1000 };
@@ -127,7 +131,25 @@ impl Run {
             }
             _ => {}
         }
-        self.disks.iter_mut().zip(hosts).for_each(|(disk, host)| disk.save(host));
+        self.disks.iter_mut().zip(&mut self.hosts).for_each(|(disk, host)| disk.save(host));
+    }
+
+    /// Records the values of a restarted process's id for which the two exceptions hold.
+    fn note_restart(&mut self, at: usize) {
+        let host = &self.hosts[at];
+        let loaded = values(host);
+        let now_ms = self.time.pass(0) - self.behind_ms[at];
+        for write in self.hosts.iter().flat_map(|it| it.view().shared_writes()) {
+            if write.writer != host.id() {
+                continue;
+            }
+            let value = (write.key.to_vec(), write.version);
+            if loaded.contains(&value) {
+                self.inherited.insert(value, host.id().into());
+            } else if write.time_ms > now_ms {
+                self.missed_ahead.insert(value);
+            }
+        }
     }
 
     fn check(&mut self) {
@@ -136,8 +158,10 @@ impl Run {
             *newest = write.version.max(*newest);
         }
         for write in self.hosts.iter().flat_map(|host| host.view().set_aside_writes()) {
-            assert!(write.version < self.newest[write.key], "the live {write:?} is set aside");
-            self.set_aside.insert((write.key.to_vec(), write.version));
+            let value = (write.key.to_vec(), write.version);
+            let is_replaced = write.version < self.newest[write.key];
+            assert!(is_replaced || self.missed_ahead.contains(&value), "{write:?} is set aside");
+            self.set_aside.insert(value);
         }
         let keeper = self.hosts[0].view();
         let is_replaced = |old: &&Write| {
@@ -154,6 +178,7 @@ impl Run {
     fn finish(mut self) -> Coverage {
         let mut live: BTreeSet<Write> = self.hosts.iter().flat_map(values).collect();
         live.retain(|(key, version)| self.newest[key] == *version);
+        live.retain(|value| !self.missed_ahead.contains(value));
         // This lifts the limits.
         for (at, host) in self.hosts.iter_mut().enumerate() {
             *host = self.time.restore("", &Stored::Snapshot(host.snapshot()), self.behind_ms[at]);
