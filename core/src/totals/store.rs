@@ -123,6 +123,11 @@ impl Store {
         if records.is_empty() && verdict != Verdict::EndsEarly {
             return Ok(());
         }
+        // The writer may lack the clear that has ended a record of its pack. It would restore that
+        // record, so two hosts with different clears would undo each other's writes.
+        if verdict == Verdict::Foreign && pack.is_some_and(|it| it.needed_count() < it.count) {
+            return self.adopt(data, slot, records);
+        }
         if let Some(pack) = pack {
             records.extend(pack.needed(&self.index.records));
         }

@@ -396,3 +396,30 @@ fn a_clear_that_follows_one_from_a_fast_clock_ends_no_later_total() {
     lives::settle(world, 0);
     assert_eq!(world[1].total(b"hits/", b"alice"), Ok(4));
 }
+
+#[test]
+fn hosts_with_different_clears_do_not_undo_each_others_repairs() {
+    let world = &mut hosts(3);
+    add_to(world, 0, "alice", DAY);
+    add_to(world, 0, "bob", DAY);
+    lives::settle(world, 0);
+    let keys = Vec::from_iter(world.view(0).shared_entries().iter().map(|it| it.key.to_vec()));
+    let [other_key, key] = &keys[..] else { panic!("two packs") };
+    let deleted_ms = world.now_ms + 1;
+    for (at, name) in [(1, "alice"), (2, "bob")] {
+        world.call(at, Call::Clear(Some(name)));
+        receive_write(&mut world[at], other_key, None, deleted_ms, UPKEEP_END_MS);
+        receive_write(&mut world[at], key, None, deleted_ms, 0);
+    }
+    // Only this key travels, as if the pushes of the clears were lost.
+    let mut exchange = || {
+        for (from, to) in [(1, 2), (2, 1)] {
+            let view = world.view(from);
+            let pack = view.shared_write(key).expect("a pack");
+            let end_ms = pack.end_ms.expect("an expiry time");
+            receive_write(&mut world[to], key, pack.value, pack.time_ms + 1, end_ms);
+        }
+        world[1].shared_write_count() + world[2].shared_write_count()
+    };
+    assert_eq!(exchange(), exchange());
+}
