@@ -12,7 +12,7 @@ use crate::round::lack::Lacks;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::wire::call::Stage;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::Kind;
+use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::MAX_CELLS;
 
@@ -151,7 +151,7 @@ impl Session {
         self.round.updates += message.updates().count();
         if message.kind == Kind::SynAck
             && answer.cx.is_partial
-            && let Some(cells) = message.sketch.map(|sketch| sketch.size())
+            && let Some(cells) = failed_cells(&message, stream.min_cells)
             && cells < MAX_CELLS
             && KEYS_PER_CELL * cells < around.host.view().held_count()
         {
@@ -180,4 +180,15 @@ impl Session {
         terms.has_skipped = self.has_refused_peer;
         terms
     }
+}
+
+/// The size of the sketch that a partial SynAck shows to have failed. The Syn has had at least
+/// `own_cells`. Returns `None` if a larger sketch would probably fail too.
+fn failed_cells(answer: &Message<'_>, own_cells: usize) -> Option<usize> {
+    if let Some(sketch) = answer.sketch {
+        return Some(sketch.size());
+    }
+    // The peer has had no room for its own sketch. Its updates show that it has decoded a part.
+    let is_partly_decoded = answer.digest.is_some() && answer.updates().next().is_some();
+    (is_partly_decoded && own_cells > 0).then_some(own_cells)
 }
