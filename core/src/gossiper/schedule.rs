@@ -18,6 +18,10 @@ const LOST_EVERY: u64 = 5;
 /// restarted waits before it founds a new cluster.
 const KNOCK_EVERY: u64 = 2;
 
+/// This many members also ping their only working seed that often. The regular rounds reach each
+/// member in time only if the clocks agree. One of the two can be the seed itself.
+const LOOKOUTS: u64 = 2;
+
 /// In one of this many intervals, a host tries a relayed member after all. It may have become
 /// callable, or have died while this host could not see the doubt.
 const RELAYED_EVERY: u64 = 10;
@@ -141,6 +145,14 @@ impl Schedule {
         if (turn.interval + rank).is_multiple_of(KNOCK_EVERY.min(count)) {
             for address in seeds.lost(|it| is_in_reach(it) && !turn.calls.is_repeating(it)) {
                 calls.push((Callee::stranger(address, &self.pace), Purpose::Knock));
+            }
+            // A seed that restarts calls the other seeds by itself, if there are any.
+            if rank < LOOKOUTS
+                && let Some(seed) = seeds.only_working(is_in_reach)
+                && let Some(callee) = members.callee(seed)
+                && !turn.calls.has_round_with(&callee)
+            {
+                calls.push((callee, Purpose::Ping));
             }
         }
         let mut addresses = Vec::new();

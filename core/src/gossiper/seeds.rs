@@ -158,6 +158,13 @@ impl Seeds {
         Some(lost[self.retries.checked_rem(lost.len())?].address.clone())
     }
 
+    /// If exactly one seed is not lost, returns the host that has answered there.
+    pub(super) fn only_working(&self, is_in_reach: impl Fn(ShortId) -> bool) -> Option<ShortId> {
+        let working = Vec::from_iter(self.others().filter(|seed| seed.works(&is_in_reach)));
+        let [seed] = working[..] else { return None };
+        Some(seed.answer?.0)
+    }
+
     /// Picks one of the seeds that are not lost.
     pub(super) fn any_working(
         &self,

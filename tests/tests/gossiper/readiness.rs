@@ -142,7 +142,9 @@ fn a_restarted_seed_finds_its_cluster_among_dead_seeds(runs: u64) {
             net.pump(0);
         }
         net.stop(0);
-        net.run(rng.u64(..40_000));
+        // Nobody notices the end of a seed that is back at once.
+        let max_away_ms = [100, 40_000][rng.usize(..2)];
+        net.run(rng.u64(..max_away_ms));
         net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
         net.pump(0);
         net.until(5_000, Member::is_ready).expect("readiness");
