@@ -134,14 +134,17 @@ impl Host {
             .copies_mut()
             .change_own(|own, _| own.generation = own.generation.max(process.generation));
         host.feed = Feed::new(host.view());
+        // The host's keys cannot show a duplicate, because it may repair totals while it loads.
+        let mut shorts = Vec::from([host.view().own_short()]);
         for _ in 1..count {
             let stored = Stored::read(&mut reader, host.data.state.settings())?;
-            if stored.name(cluster).is_some_and(|(short, _)| host.data.state.held(short).is_some())
-            {
-                return Err(MALFORMED);
-            }
+            shorts.extend(stored.name(cluster).map(|(short, _)| short));
             adopt(&mut host.data, stored)?;
             host.pass_on();
+        }
+        shorts.sort_unstable();
+        if shorts.windows(2).any(|pair| pair[0] == pair[1]) {
+            return Err(MALFORMED);
         }
         let max_version = host.data.state.own().max_version;
         host.data.state.view.copies.expiry = Arc::new(Expiry::read(&mut reader, max_version)?);

@@ -77,6 +77,11 @@ fn envelopes_shares_and_packs_with_any_contents_do_no_harm(runs: u64) {
 }
 search!(envelopes_shares_and_packs_with_any_contents_do_no_harm, quick: 10, long: 80);
 
+#[test]
+fn a_snapshot_opens_although_its_host_repairs_a_pack_that_comes_later() {
+    values::run(&mut Choices::random(1_305_638_044), 400);
+}
+
 fn any_datagrams_and_cards_do_a_gossiper_no_harm(runs: u64) {
     let minimums = [("refused datagrams", 5.0), ("datagrams with news", 1.0)];
     run_all(runs, &minimums, |seed| gossiper::run(&mut Choices::random(seed), 100));
