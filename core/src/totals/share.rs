@@ -91,7 +91,9 @@ impl Writer {
     pub(super) fn inherit(self, earlier: &[Share], window: Window, now_ms: u64) -> Option<Share> {
         let until = earlier.last().map_or(0, |last| last.turn + 1);
         let base = Base { until, adds: extend(newest_base(earlier), earlier, until)? };
-        let time = now_ms.saturating_sub(window.start_ms).max(until >> TAG_BITS) + 1;
+        // The clock can be before the start. The turn must then still differ from that of the first
+        // add, which this process may have made and forgotten before its clock was set back.
+        let time = now_ms.abs_diff(window.start_ms).max(until >> TAG_BITS) + 1;
         let turn = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
         let (own, keep_ms) = (Adds::default(), window.end_ms);
         let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(keep_ms, u64::max);

@@ -423,3 +423,21 @@ fn hosts_with_different_clears_do_not_undo_each_others_repairs() {
     };
     assert_eq!(exchange(), exchange());
 }
+
+#[test]
+fn a_process_loses_no_add_to_a_share_that_it_has_forgotten_before_its_clock_was_set_back() {
+    let world = &mut hosts(2);
+    set_clock(world, 0, 100_000);
+    (0..2).for_each(|_| add_to(world, 0, "alice", MINUTE));
+    lives::meet(world, 0, 1);
+    // The total ends at the first host, while it begins at the second.
+    (0..75).for_each(|_| world.advance(1_000));
+    add_to(world, 1, "alice", MINUTE);
+    // This replaces the pack, from which the first host could read its share again.
+    add_to(world, 0, "bob", MINUTE);
+    set_clock(world, 0, 0);
+    lives::meet(world, 0, 1);
+    add_to(world, 0, "alice", MINUTE);
+    lives::meet(world, 0, 1);
+    assert_eq!(world[1].total(b"hits/", b"alice"), Ok(0b0101_0101));
+}
