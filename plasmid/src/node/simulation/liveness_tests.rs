@@ -29,6 +29,7 @@ fn fleets_with_rare_events_keep_the_rules() {
         (8260, "both ends stop pushing on a connection that one has found dead"),
         (8518, "last words on a connection from before a partition delay no verdict"),
         (6550, "a member that a chain covers again gets time to answer"),
+        (448_195_762, "a push that is stuck at a lossy relay fails no member without an address"),
     ] {
         println!("{rule}");
         search(draw_size(seed), seed);

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::context::{Command, Context};
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
@@ -248,6 +248,12 @@ impl Losses {
                     cx.ask(Command::Redial(address));
                 }
             }
+        }
+        // Only the cards of others can clear a member without an address or a connection. Their
+        // pushes may be stuck on a bad connection, so fetch them on the others too.
+        let has_address = cx.roster.get(member).is_some_and(|it| !it.addresses.is_empty());
+        if !has_address && own.clone().next().is_none() {
+            cx.out.extend(cx.links.outbound().map(|it| Command::Round(it.id, Urgency::Paced)));
         }
         cx.out.extend(own.map(|link| Command::ProbeLink(link.id)));
     }
