@@ -38,6 +38,13 @@ fn versions(net: &Cluster) -> Vec<u64> {
     net.processes.iter().map(version).collect()
 }
 
+fn relay_count(member: &Member) -> u64 {
+    let own = member.host.participant(member.host.id()).expect("itself");
+    let card = String::from_utf8_lossy(own.card().expect("a card"));
+    let relays = card.lines().find_map(|line| line.strip_prefix("relays "));
+    relays.map_or(0, |relays| relays.split(' ').count() as u64)
+}
+
 /// Checks that no card changes for a minute. Returns what each member sends in a second.
 #[track_caller]
 fn rest(net: &mut Cluster) -> Vec<u64> {
@@ -77,7 +84,10 @@ fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
         let sent = rest(net);
         let by_servers: u64 = sent[..servers].iter().sum();
         assert!(by_servers <= (400 * servers + 250 * devices) as u64, "{sent:?}");
-        assert!(sent[servers..].iter().all(|bytes| *bytes < 500), "{sent:?}");
+        for (device, bytes) in net.processes.iter().zip(&sent).skip(servers) {
+            // Few devices have more than one relay.
+            assert!(*bytes < 400 + 100 * relay_count(device).max(1), "{sent:?}");
+        }
 
         let writer = rng.usize(servers..servers + devices);
         set(net, writer, "news", b"1");

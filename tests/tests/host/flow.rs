@@ -137,7 +137,7 @@ fn a_host_that_has_had_the_whole_rate_soon_shares_it() {
         all.run_second();
         all.members[0].advised_rate()
     }));
-    assert!(mean(&samples) > 25.0, "{samples:?}");
+    assert!(mean(&samples) > 20.0, "{samples:?}");
     all.members.iter_mut().for_each(|member| member.desire(200.0));
     (0..20).for_each(|_| all.run_second());
     let rates = Vec::from_iter(all.members.iter().map(|member| member.advised_rate()));
