@@ -93,7 +93,8 @@ impl Writer {
         let base = Base { until, adds: extend(newest_base(earlier), earlier, until)? };
         // The clock can be before the start. The turn must then still differ from that of the first
         // add, which this process may have made and forgotten before its clock was set back.
-        let time = now_ms.abs_diff(window.start_ms).max(until >> TAG_BITS) + 1;
+        let age_ms = now_ms.checked_sub(window.start_ms).unwrap_or(1);
+        let time = age_ms.max(until >> TAG_BITS) + 1;
         let turn = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
         let (own, keep_ms) = (Adds::default(), window.end_ms);
         let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(keep_ms, u64::max);
