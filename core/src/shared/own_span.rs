@@ -113,7 +113,11 @@ impl OwnSpan {
 
     /// Extends the span of this process to a version in its steady time.
     fn cover_own(&mut self, ledger: &mut Ledger, to: u64) {
+        self.start_after_earlier_span(ledger);
         let OwnSpan { writer, steady: (from, _), .. } = *self;
+        if to < from {
+            return;
+        }
         match &mut ledger.own {
             Some(held) if (held.writer, held.from) == (writer, from) => held.to = held.to.max(to),
             held => {
@@ -126,6 +130,19 @@ impl OwnSpan {
                 }
             }
         }
+    }
+
+    /// If an earlier span of this id covers the start of the steady time, moves that start behind
+    /// it. Hosts join spans that overlap, and [`has_made`](Self::has_made) would refuse the result.
+    fn start_after_earlier_span(&mut self, ledger: &mut Ledger) {
+        let start = self.steady.0;
+        if ledger.spans.of_writer(self.writer, start).is_none_or(|span| span.from == start) {
+            return;
+        }
+        if let Some(own) = ledger.own {
+            ledger.add(own);
+        }
+        self.steady.0 = ledger.span_around(self.writer, start).1 + 1;
     }
 }
 

@@ -348,7 +348,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     }
 
     /// Writes a value of this process again, above a `span` of its id that covers it, unless this
-    /// process has made that span. Returns whether it has written.
+    /// process has made that span. Returns whether a new write replaces the value.
     ///
     /// A span of a writer proves only the end of values that its process has written. If an earlier
     /// process with this id has made it, a clock was wrong, and the value is not dead.
@@ -356,10 +356,13 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let Some(copy) = self.keys.get(key) else { return false };
         let Some(write) = copy.write() else { return false };
         let is_own = copy.is_written_here && write.writer == self.keys.own.id;
-        let is_replaced = self.writes.unsaved.contains_key(copy.key);
         let ledger = self.keys.read().view.ledger();
-        if !is_own || is_replaced || self.keys.index.own_span.has_made(ledger, span) {
+        if !is_own || self.keys.index.own_span.has_made(ledger, span) {
             return false;
+        }
+        // The old value must not replace a later write that waits for the disk.
+        if self.writes.unsaved.contains_key(copy.key) {
+            return true;
         }
         let name = copy.key.to_vec();
         let value = write.value.map(<[u8]>::to_vec);

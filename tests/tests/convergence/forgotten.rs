@@ -454,6 +454,29 @@ fn a_successor_loses_no_write_to_an_objection_that_a_host_passes_on_without_its_
 }
 
 #[test]
+fn a_successor_does_not_bring_back_what_it_has_written_after_the_span_of_its_id() {
+    for has_span_of_its_own_first in [false, true] {
+        let time = Time::new();
+        let (mut member, mut second) = member_and_early_successor(&time);
+        set(&mut second, "early");
+        if has_span_of_its_own_first {
+            overflow(&mut second);
+        }
+        rounds(&mut second, &mut member, 3);
+        time.pass(60_000);
+        set(&mut second, "token");
+        overflow(&mut second);
+        rounds(&mut second, &mut member, 3);
+        delete(&mut member, "token");
+        time.pass(60_000);
+        overflow(&mut member);
+        rounds(&mut second, &mut member, 3);
+        assert!(has(&member, "early") && !has(&member, "token"));
+        assert_eq!(set_aside(&second), ["token"]);
+    }
+}
+
+#[test]
 fn an_objection_names_the_span_of_the_writer_although_the_key_has_a_span_too() {
     let time = Time::new();
     let mut member = member_and_early_successor(&time).0;
