@@ -241,7 +241,6 @@ impl FileDisk {
         if self.has_foreign_file()? {
             return Err(taken());
         }
-        lock.sync_names_above(directory)?;
         self.directory = identify_directory(&*self.fs, &self.path)?;
         let former = std::mem::replace(&mut self.lock, lock);
         if let Some(lineage) = self.lineage.take() {
@@ -356,12 +355,15 @@ impl Disk for FileDisk {
         }
         self.spare_foreign_file()?;
         let mut rights = Rights::Like(&self.path);
-        // A removed file takes its permissions along, and its contents may be confidential.
-        if self.sample.is_written()
-            && self.fs.stat(&self.path).is_err()
+        if self.fs.stat(&self.path).is_err()
             && let Some(directory) = self.path.parent()
         {
-            rights = Rights::PrivateIn(directory);
+            // The directory can be new too. A power cut would then take the file along.
+            self.lock.sync_names_above(directory)?;
+            // A removed file takes its permissions along, and its contents may be confidential.
+            if self.sample.is_written() {
+                rights = Rights::PrivateIn(directory);
+            }
         }
         let file = create_anew(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), rights)?;
         let sample = Sample::new(&file)?;

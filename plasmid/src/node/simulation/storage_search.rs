@@ -318,8 +318,8 @@ impl Search {
         let (running, most) = (self.running(), self.state().most);
         self.state().most = most.max(running);
         if self.storage == Storage::StateFile && self.disk.stat(Path::new(DIRECTORY)).is_err() {
+            // A program creates the directory, and does not make its name durable.
             self.disk.create_dir_all(Path::new(DIRECTORY)).expect("a working disk");
-            self.disk.sync_all();
         }
         let disturbances = self.disturbances();
         let started = Worker::start(disk.clone(), self.storage, self.next_number());
