@@ -5,6 +5,7 @@
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use crate::ground::env::Env;
 use crate::wire::ages::{AgeLine, MAX_US, Omitted, Reading};
@@ -147,6 +148,12 @@ impl Senders {
             Some(source) => self.ticked.at(source.wall().as_micros().min(MAX_US.into()) as u64),
             None => self.ticked,
         }
+    }
+
+    /// Whether the time source is behind the last tick. The uptime then stands still.
+    pub(crate) fn is_set_back(&self, env: &Env) -> bool {
+        let ticked = Duration::from_micros(self.ticked.wall_us);
+        env.time_source.as_ref().is_some_and(|source| source.wall() < ticked)
     }
 
     pub(crate) fn entry(&mut self, short: ShortId) -> &mut Sender {

@@ -2,6 +2,7 @@
 //! The gossip message with the updates tells both in its section `ages`, in one *line* per sender.
 
 use crate::maps::copy::Replica;
+use crate::maps::senders::Moment;
 use crate::messages::envelope::Envelope;
 use crate::messages::start::Arrival;
 use crate::shared::losses::FIRST_REAL_MS;
@@ -23,7 +24,7 @@ pub(super) fn reported(view: &View, ages: &Ages, short: ShortId) -> Option<AgeRe
     let at = ages.lines.partition_point(|line| line.short < short);
     let (line, now) = (ages.lines.get(at).filter(|line| line.short == short)?, view.moment());
     let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
-    let arrival = Arrival { now, clock, acquaintance_ms: ages.acquaintance_ms };
+    let arrival = arrival(view, now, clock, ages.acquaintance_ms);
     Some(AgeReport { arrival, omitted: line.omitted })
 }
 
@@ -35,7 +36,15 @@ pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
         return None;
     }
     let now = view.moment();
-    Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
+    Some(arrival(view, now, sender.clock.read(now), 0))
+}
+
+fn arrival(view: &View, now: Moment, mut clock: Reading, acquaintance_ms: u64) -> Arrival {
+    // A new message can seem older than its reader while the uptime stands still.
+    if view.copies.senders.is_set_back(&view.env) {
+        clock.steady_ms = 0;
+    }
+    Arrival { now, clock, acquaintance_ms }
 }
 
 /// Estimates the clock of a sender whose messages come from a file or an earlier release, which

@@ -148,6 +148,24 @@ fn a_new_worker_gets_no_old_message_and_no_old_gap() {
     assert_eq!(numbers(&cluster, &mut reader, &[]), [5]);
 }
 
+#[test]
+fn a_reader_that_starts_as_its_clock_is_set_back_misses_no_message() {
+    // A step of less than a second from the last tick looks like a race between threads.
+    for seconds in [300, 1] {
+        let mut cluster = fleet(1);
+        cluster.advance(5 * SECOND + 300 * MS);
+        cluster.network.machines[0].clock_error = -seconds;
+        let mut readers = [0, 1, 2].map(|at| subscribe(&cluster, at));
+        for (number, at) in [4, 5, 6, 8, 9, 10].into_iter().enumerate() {
+            post(&mut cluster, at, number..number + 1);
+        }
+        cluster.advance(SECOND);
+        for reader in &mut readers {
+            assert_eq!(numbers(&cluster, reader, &[]).len(), 6);
+        }
+    }
+}
+
 /// The reader of one process.
 struct Listener {
     process: u64,
