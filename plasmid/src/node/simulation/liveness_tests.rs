@@ -30,6 +30,7 @@ fn fleets_with_rare_events_keep_the_rules() {
         (8518, "last words on a connection from before a partition delay no verdict"),
         (6550, "a member that a chain covers again gets time to answer"),
         (448_195_762, "a push that is stuck at a lossy relay fails no member without an address"),
+        (1_131_590_171, "a push that is stuck at a frozen relay fails no member behind NAT"),
     ] {
         println!("{rule}");
         search(draw_size(seed), seed);

@@ -249,10 +249,11 @@ impl Losses {
                 }
             }
         }
-        // Only the cards of others can clear a member without an address or a connection. Their
-        // pushes may be stuck on a bad connection, so fetch them on the others too.
-        let has_address = cx.roster.get(member).is_some_and(|it| !it.addresses.is_empty());
-        if !has_address && own.clone().next().is_none() {
+        // Only the cards of others can clear a member that takes no calls. Their pushes may be
+        // stuck on a bad connection, so fetch them on the others too.
+        let is_open =
+            cx.roster.get(member).is_some_and(|it| it.is_open && !it.addresses.is_empty());
+        if !is_open && own.clone().next().is_none() {
             cx.out.extend(cx.links.outbound().map(|it| Command::Round(it.id, Urgency::Paced)));
         }
         cx.out.extend(own.map(|link| Command::ProbeLink(link.id)));
