@@ -143,7 +143,8 @@ impl CatchUp {
             _ => {}
         }
         if is_over {
-            self.connections[at].close(around.host, outlet);
+            // The host may pass on what the transfer has brought only once that is gone.
+            self.connections.remove(at).close(around.host, outlet);
         } else if let Some(replaced) = self.pull_replaced_by(at) {
             self.connections[replaced].close(around.host, outlet);
         }

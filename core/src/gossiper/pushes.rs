@@ -64,12 +64,14 @@ pub(super) struct Pushes {
     paid_at: u64,
     /// The earliest time of the next push.
     due: u64,
+    /// The peer whose changes did not fit into a push while this host was loading from it.
+    untold: Option<ShortId>,
 }
 
 impl Pushes {
     pub(super) fn new(data: &mut Data) -> Self {
         (data.sinks.outbox.is_used, data.sinks.outbox.is_relaying) = (true, true);
-        Pushes { sent: Mark::of(data), paid_at: 0, due: 0 }
+        Pushes { sent: Mark::of(data), paid_at: 0, due: 0, untold: None }
     }
 
     pub(super) fn has_news(&self, data: &Data) -> bool {
@@ -81,7 +83,7 @@ impl Pushes {
     }
 
     /// Builds the next push, if one is due. An incomplete push makes its receivers start rounds. So
-    /// the host sends none for the changes of others while it `is_loading_from` one of them.
+    /// the host sends it for the changes of others only once it no longer `is_loading_from` them.
     pub(super) fn next(
         &mut self,
         data: &mut Data,
@@ -89,7 +91,11 @@ impl Pushes {
         now: u64,
         is_loading_from: impl Fn(ShortId) -> bool,
     ) -> Option<News> {
-        if self.due(data)? > now {
+        if self.due > now {
+            return None;
+        }
+        let loaded_from = self.untold.take_if(|peer| !is_loading_from(*peer));
+        if !self.has_news(data) && loaded_from.is_none() {
             return None;
         }
         let terms = data.state.syn_terms(pace.budget).ok()?;
@@ -100,8 +106,8 @@ impl Pushes {
         let is_departure = from.own != end.own && (!view.own().is_running() || has_stopped());
         let sources = || outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
         let has_own_writes = from.own != end.own || sources().any(|it| it == view.own_short());
-        let is_loading = !has_own_writes && sources().any(is_loading_from);
-        let mut sources = sources();
+        let loading_from = sources().find(|it| !has_own_writes && is_loading_from(*it));
+        let mut sources = sources().chain(loaded_from);
         let source =
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
 
@@ -128,15 +134,20 @@ impl Pushes {
                 let _ = put_outbox(out, &mut ages, view, outbox, &mut first, free, is_map);
             }
         });
-        if from != end {
+        let has_more = from != end || loaded_from.is_some();
+        if has_more && loading_from.is_some() {
+            self.untold = loading_from;
+            return None;
+        }
+        if has_more {
             out.more(More { left: 1, from: None });
         }
-        if out.len() == start || from != end && is_loading {
+        if out.len() == start {
             return None;
         }
         Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
         data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
-        let len = if from == end { out.len() } else { pace.budget } as u64;
+        let len = if has_more { pace.budget } else { out.len() } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);
         self.paid_at = self.paid_at.max(now) + cost_ms;
         self.due = self.paid_at.saturating_sub(pace.interval_ms);

@@ -182,6 +182,19 @@ fn a_way_through_nat_that_closes_causes_few_calls_between_servers() {
 }
 
 #[test]
+fn a_server_passes_the_large_value_of_a_device_on_at_once() {
+    for len in [3_000, 20_000, 100_000] {
+        for seed in 1..=5 {
+            let net = &mut fleet(seed, 1, 6, 0);
+            net.run(60_000);
+            set(net, 1, "log", &vec![7; len]);
+            let ms = net.until(10_000, |it| it.get(1, "log").is_some()).expect("the value");
+            assert!(ms <= 800, "{len} bytes take {ms} ms with the seed {seed}");
+        }
+    }
+}
+
+#[test]
 fn a_device_that_dies_while_it_writes_is_noticed_in_time() {
     seeds(20, |seed| {
         let net = &mut fleet(seed, 1, 5, 0);
