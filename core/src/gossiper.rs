@@ -644,6 +644,8 @@ impl Gossiper {
         }
         let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
+        // A pull may just have ended, for which a push has waited.
+        self.push(&mut host.data);
         self.due = self.next_due(host);
     }
 
@@ -766,7 +768,9 @@ impl Gossiper {
     fn push(&mut self, data: &mut Data) {
         let is_loading_from =
             |peer| self.catch_up.is_receiving_from(peer) || self.calls.is_pulling_from(peer);
-        if let Some(news) = self.pushes.next(data, &self.pace, self.now, is_loading_from) {
+        let is_relay = self.members.is_own_host_relay();
+        if let Some(news) = self.pushes.next(data, &self.pace, self.now, is_relay, is_loading_from)
+        {
             news.send(&mut self.members, &mut self.outlet, &mut self.rng, self.now);
         }
     }

@@ -143,8 +143,7 @@ impl CatchUp {
             _ => {}
         }
         if is_over {
-            // The host may pass on what the transfer has brought only once that is gone.
-            self.connections.remove(at).close(around.host, outlet);
+            self.connections[at].close(around.host, outlet);
         } else if let Some(replaced) = self.pull_replaced_by(at) {
             self.connections[replaced].close(around.host, outlet);
         }

@@ -370,6 +370,12 @@ impl Members {
         self.own
     }
 
+    /// Whether some member names this host as its relay.
+    pub(super) fn is_own_host_relay(&self) -> bool {
+        let mut neighbours = self.neighbours.of(self.own).filter_map(|it| self.get(it));
+        neighbours.any(|it| it.card.relays.contains(&self.own))
+    }
+
     pub(super) fn is_neighbour(&self, short: ShortId) -> bool {
         self.neighbours.are_linked(self.own, short)
     }

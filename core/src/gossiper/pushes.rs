@@ -83,12 +83,14 @@ impl Pushes {
     }
 
     /// Builds the next push, if one is due. An incomplete push makes its receivers start rounds. So
-    /// the host sends it for the changes of others only once it no longer `is_loading_from` them.
+    /// the host sends none for the changes of others while it `is_loading_from` one of them. A host
+    /// that `is_relay` sends it afterwards, because some members get their pushes only from it.
     pub(super) fn next(
         &mut self,
         data: &mut Data,
         pace: &Pace,
         now: u64,
+        is_relay: bool,
         is_loading_from: impl Fn(ShortId) -> bool,
     ) -> Option<News> {
         if self.due > now {
@@ -136,7 +138,9 @@ impl Pushes {
         });
         let has_more = from != end || loaded_from.is_some();
         if has_more && loading_from.is_some() {
-            self.untold = loading_from;
+            if is_relay {
+                self.untold = loading_from;
+            }
             return None;
         }
         if has_more {

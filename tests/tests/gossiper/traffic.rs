@@ -180,9 +180,10 @@ const VALUE_LENS: [usize; 3] = [300, 16, 16];
 
 #[test]
 fn fast_members_keep_to_the_rate_of_a_slow_one() {
-    for (seed, len) in (0..6).zip(VALUE_LENS.into_iter().cycle()) {
+    for seed in 1..=6 {
+        let len = VALUE_LENS[seed as usize % 3];
         let (rate, lag) = write_beside_a_slow_member(seed, len);
-        assert!(rate <= 900, "{rate} bytes a second");
+        assert!(rate <= 900, "{rate} bytes a second with the seed {seed}");
         assert!(len > 16 || lag <= 4, "{lag} seconds");
     }
 }
