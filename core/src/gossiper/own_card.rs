@@ -97,7 +97,9 @@ impl OwnCard {
         }
         let tag = member.card.miss_tag(member.short);
         let has_room = self.card.misses.is_none() || self.miss_ends_at <= now;
-        if has_room && !is_on_a_card(members, tag) {
+        // A miss that has not helped must not renew its time, or it could keep all others out.
+        let is_known = self.card.misses == Some(tag) || is_on_a_card(members, tag);
+        if has_room && !is_known {
             self.card.misses = Some(tag);
             self.miss_ends_at = now + member.card.timeout_ms;
         }

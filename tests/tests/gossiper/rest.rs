@@ -119,38 +119,45 @@ fn reached(links: &BTreeSet<(usize, usize)>, first: usize, dead: usize) -> BTree
 
 search!(a_cluster_with_few_links_comes_to_rest, quick: 6, long: 100);
 fn a_cluster_with_few_links_comes_to_rest(runs: u64) {
-    seeds(runs, |seed| {
-        let rng = &mut Rng::with_seed(seed);
-        let count = rng.usize(3..12);
-        // A tree, which can be a chain, and some further links.
-        let span = [1, 3, count][rng.usize(..3)];
-        let mut pairs =
-            Vec::from_iter((1..count).map(|at| (at, rng.usize(at.saturating_sub(span)..at))));
-        for _ in 0..[0, 2, count * count][rng.usize(..3)] {
-            pairs.push((rng.usize(..count), rng.usize(..count)));
-        }
-        let links = BTreeSet::from_iter(pairs.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]));
-        let net = &mut cluster(seed, count);
-        let open = links.clone();
-        net.loss = Box::new(move |from, to| f64::from(!open.contains(&(from, to))));
-        stay_alive(net, 0, 240_000);
+    seeds(runs, come_to_rest_with_few_links);
+}
 
-        let sent = rest(net);
-        assert!(sent.iter().sum::<u64>() <= 650 * count as u64, "{sent:?} on {links:?}");
+#[test]
+fn a_miss_that_cannot_help_gives_way_to_another() {
+    come_to_rest_with_few_links(88_871_937);
+}
 
-        let dead = rng.usize(..count);
-        net.stop(dead);
-        net.run(VERDICT_MS);
-        for at in net.running() {
-            let reached = reached(&links, at, dead);
-            for id in 0..count {
-                let has_failed = has_failed(id)(&net.processes[at]);
-                assert_eq!(has_failed, !reached.contains(&id), "{id} at {at} on {links:?}");
-            }
+fn come_to_rest_with_few_links(seed: u64) {
+    let rng = &mut Rng::with_seed(seed);
+    let count = rng.usize(3..12);
+    // A tree, which can be a chain, and some further links.
+    let span = [1, 3, count][rng.usize(..3)];
+    let mut pairs =
+        Vec::from_iter((1..count).map(|at| (at, rng.usize(at.saturating_sub(span)..at))));
+    for _ in 0..[0, 2, count * count][rng.usize(..3)] {
+        pairs.push((rng.usize(..count), rng.usize(..count)));
+    }
+    let links = BTreeSet::from_iter(pairs.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]));
+    let net = &mut cluster(seed, count);
+    let open = links.clone();
+    net.loss = Box::new(move |from, to| f64::from(!open.contains(&(from, to))));
+    stay_alive(net, 0, 240_000);
+
+    let sent = rest(net);
+    assert!(sent.iter().sum::<u64>() <= 650 * count as u64, "{sent:?} on {links:?}");
+
+    let dead = rng.usize(..count);
+    net.stop(dead);
+    net.run(VERDICT_MS);
+    for at in net.running() {
+        let reached = reached(&links, at, dead);
+        for id in 0..count {
+            let has_failed = has_failed(id)(&net.processes[at]);
+            assert_eq!(has_failed, !reached.contains(&id), "{id} at {at} on {links:?}");
         }
-        net.pump(dead);
-        net.until(2 * VERDICT_MS, |it| it.host.others_alive() + 1 == count).expect("a return");
-    });
+    }
+    net.pump(dead);
+    net.until(2 * VERDICT_MS, |it| it.host.others_alive() + 1 == count).expect("a return");
 }
 
 #[test]
