@@ -644,7 +644,7 @@ impl Gossiper {
         }
         let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
-        // A pull may just have ended, for which a push has waited.
+        // A relay delays its push until a pull ends, and `transmit` may just have ended one.
         self.push(&mut host.data);
         self.due = self.next_due(host);
     }

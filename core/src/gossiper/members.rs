@@ -385,8 +385,8 @@ impl Members {
         self.connected.contains(&short) && !self.is_neighbour(short) && !self.is_direct(short)
     }
 
-    /// Whether the silence of a member is no sign of its death. It has named other relays than this
-    /// host, and they have no doubt. A way through NAT closes when it is not used.
+    /// Whether a member can be silent although it is alive: it has relays, is not in doubt, and is
+    /// no neighbour of this host. A way through NAT closes when it is not used.
     pub(super) fn may_be_out_of_reach(&self, short: ShortId) -> bool {
         let has_relays = self.undoubted(short).is_some_and(|it| !it.card.relays.is_empty());
         has_relays && !self.is_neighbour(short)

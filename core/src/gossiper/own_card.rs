@@ -97,7 +97,7 @@ impl OwnCard {
         }
         let tag = member.card.miss_tag(member.short);
         let has_room = self.card.misses.is_none() || self.miss_ends_at <= now;
-        // A miss that has not helped must not renew its time, or it could keep all others out.
+        // The card has room for one miss. If that renewed its time, no other could replace it.
         let is_known = self.card.misses == Some(tag) || is_on_a_card(members, tag);
         if has_room && !is_known {
             self.card.misses = Some(tag);

@@ -18,8 +18,8 @@ const LOST_EVERY: u64 = 5;
 /// restarted waits before it founds a new cluster.
 const KNOCK_EVERY: u64 = 2;
 
-/// This many members also ping their only working seed that often. The regular rounds reach each
-/// member in time only if the clocks agree. One of the two can be the seed itself.
+/// The number of members that ping the only working seed every `KNOCK_EVERY` intervals. One can be
+/// the seed itself. If clocks differ, the regular rounds can miss a seed that has restarted.
 const LOOKOUTS: u64 = 2;
 
 /// In one of this many intervals, a host tries a relayed member after all. It may have become

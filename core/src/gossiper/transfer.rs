@@ -231,7 +231,7 @@ impl Proof {
         }
         match offered.refused(next).into_iter().find(|it| is_own(view, *it)) {
             Some(subject) if next.has_peer_skipped => Proof::Refuses(subject),
-            // A datagram has overtaken the offer, which then no longer fitted the peer's copy.
+            // The peer has got a part of this host's map meanwhile, so another round can finish it.
             Some(_) if offered.has_own_map_advanced(next, view) => Proof::NeedsRound,
             // The peer can also lack a value again because it gets its fragments from another host.
             Some(_) => Proof::Nothing,

@@ -134,7 +134,7 @@ impl Host {
             .copies_mut()
             .change_own(|own, _| own.generation = own.generation.max(process.generation));
         host.feed = Feed::new(host.view());
-        // The host's keys cannot show a duplicate, because it may repair totals while it loads.
+        // Find duplicates by this list. The host can write keys while it loads, to repair totals.
         let mut shorts = Vec::from([host.view().own_short()]);
         for _ in 1..count {
             let stored = Stored::read(&mut reader, host.data.state.settings())?;

@@ -115,7 +115,8 @@ impl Ledger {
         version: u64,
         is_ahead: impl Fn(u64) -> bool,
     ) -> Option<Objection> {
-        // The writer's span comes first. The span of the key may rest on an objection with it.
+        // Name the writer's span if there is one. With it, the writer can notice that an earlier
+        // process with its id has made the span, and that the value is not dead.
         if let Some(span) = self.of_writer(writer, version)
             && !is_ahead(span.to)
         {

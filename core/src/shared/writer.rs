@@ -313,7 +313,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             return;
         }
         let writer = self.keys.env().short(write.writer);
-        // An objection without a span can come from a host that has only passed it on.
+        // A host that passes an objection on can lack its span, so look in this host's ledger.
         let is_written_again = if span == (version, version) {
             self.write_above_ledger(key)
         } else {

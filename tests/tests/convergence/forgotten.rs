@@ -145,7 +145,7 @@ fn a_successor_with_an_earlier_clock_loses_no_write_that_a_relay_has_set_aside()
     assert!(has(&writer, "flag") && has(&relay, "flag"));
 }
 
-/// Gives a host whose clock only `tick` sets a span of its id, and lets it forget its deletes.
+/// Makes a span of the id of a host without a node, and lets that host forget its deletes.
 fn make_span(host: &mut Host, from: Duration, to: Duration) {
     for time in [from, to] {
         host.tick(time);
