@@ -85,6 +85,8 @@ pub(crate) struct Lock {
     host: RwLock<Guarded>,
     /// The number of threads that are waiting for the lock.
     waiting: AtomicUsize,
+    /// The number of writers among them. A reader need not queue behind other readers.
+    waiting_writers: AtomicUsize,
     /// Held by the first waiting thread until it has locked `host`, so that it cannot be overtaken.
     next: Mutex<()>,
     /// Woken by any change, including those received from peers.
@@ -117,6 +119,7 @@ impl Lock {
         Lock {
             host: RwLock::new(Guarded { host, siblings: None }),
             waiting: AtomicUsize::new(0),
+            waiting_writers: AtomicUsize::new(0),
             next: Mutex::new(()),
             changes: Listeners::new(),
             writes: Listeners::new(),
@@ -189,8 +192,10 @@ impl Lock {
     /// Takes the read lock.
     #[inline]
     pub(crate) fn begin_read(&self) -> Result<RwLockReadGuard<'_, Guarded>, Error> {
-        // `try_read` fails if a writer holds the lock or is waiting for it.
-        self.host.try_read().ok().map_or_else(|| self.wait_to_read(), Ok)
+        match self.try_begin_read()? {
+            Some(host) => Ok(host),
+            None => self.wait_to_read(),
+        }
     }
 
     /// Runs `work` under the write lock. A panic in `work` poisons the lock, so all later calls
@@ -241,6 +246,10 @@ impl Lock {
     /// Takes the read lock, or returns `None` instead of blocking.
     #[inline]
     pub(crate) fn try_begin_read(&self) -> Result<Option<RwLockReadGuard<'_, Guarded>>, Error> {
+        // `try_read` alone would let readers overtake a writer that was woken, but has yet to run.
+        if self.waiting_writers.load(Ordering::Relaxed) > 0 {
+            return Ok(None);
+        }
         match self.host.try_read() {
             Ok(host) => Ok(Some(host)),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -269,7 +278,10 @@ impl Lock {
 
     #[cold]
     fn wait_to_write(&self) -> Result<RwLockWriteGuard<'_, Guarded>, Error> {
-        self.wait(|| self.host.write())
+        self.waiting_writers.fetch_add(1, Ordering::Relaxed);
+        let host = self.wait(|| self.host.write());
+        self.waiting_writers.fetch_sub(1, Ordering::Relaxed);
+        host
     }
 
     /// Queues behind the other waiting threads, and then calls `lock`.
