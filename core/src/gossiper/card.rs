@@ -39,9 +39,10 @@ pub(super) fn card_of(view: &View, copy: &Replica) -> Option<Card> {
     Card::parse(copy.log.card(&view.copies.hasher)?)
 }
 
-/// Whether the host lacks a known part of a map. The card can be in that part.
+/// Whether the host lacks a part of a map, which can have the card. A new generation can come from
+/// a peer that has none of its updates, and then shows no horizon.
 pub(super) const fn is_arriving(copy: &Replica) -> bool {
-    copy.max_version < copy.horizon
+    copy.max_version == 0 || copy.max_version < copy.horizon
 }
 
 /// Lets the host's card say that it has stopped, if the card is that of a gossiper.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Config, Gossiper, Host, MemberState, Status};
+use plasmid_core::{Config, Gossiper, Host, MemberState, Mode, Rounds, Status};
 use plasmid_tests::datagrams::{Member, name, options, process};
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
@@ -184,6 +184,24 @@ fn a_member_fails_that_dies_before_its_card_has_arrived() {
         net.pump(5);
         net.until(VERDICT_MS, is_alive(5)).expect("a return");
     });
+}
+
+#[test]
+fn a_member_fails_of_whose_new_generation_no_update_has_arrived() {
+    let mut net = cluster(1, 4);
+    net.stop(3);
+    net.until(VERDICT_MS, has_failed(3)).expect("a verdict");
+    let mut next = Host::new(&name(3), process(3, net.now_ms), Config::default()).expect("new");
+    let host = &mut net.processes[0].host;
+    let mut stream = host.create_stream(Rounds::One, Mode::Pull);
+    let mut exchange = next.exchange(Rounds::One);
+    while !stream.is_finished() {
+        exchange.receive(&mut next, &stream.transmit(host, usize::MAX)).expect("valid bytes");
+        stream.receive(host, &exchange.transmit(usize::MAX)).expect("valid bytes");
+    }
+    assert!(is_alive(3)(&net.processes[0]));
+    net.run(2 * VERDICT_MS);
+    net.until(0, has_failed(3)).expect("a second verdict");
 }
 
 #[test]
