@@ -91,7 +91,8 @@ impl Detector {
         self.cardless.meet(host.view(), members, |copy| self.doubts.contains(&tag_of(copy)), now);
 
         let mut calls = self.follow_doubts(host, members, now);
-        let lost = members.connect();
+        let mut lost = members.connect();
+        lost.extend(stranded_by(members, &calls));
         calls.extend(cut_off(members, lost));
         self.choose_relay(members);
         for relay in partners::untried_relays(members) {
@@ -265,6 +266,7 @@ impl Detector {
             calls = self.judge_silence(members, short, call, now);
         }
         lost.extend(members.connect());
+        lost.extend(stranded_by(members, &calls));
         lost.retain(|other| *other != short);
         calls.extend(cut_off(members, lost));
         self.choose_relay(members);
@@ -339,6 +341,16 @@ fn follow_stops(host: &mut Host, members: &mut Members) {
         members.set_health(short, Health::Stopped);
         mark(host, short, MemberState::Stopped);
     }
+}
+
+/// The members whose last sound relay gets one of these checks. They may have had no chain to lose,
+/// because another member has just left that relay.
+fn stranded_by(members: &Members, calls: &NewCalls) -> Vec<ShortId> {
+    let checks = calls.iter().filter(|(_, purpose)| *purpose == Purpose::Check);
+    let relays = checks.filter_map(|(callee, _)| callee.member);
+    let clients = relays.flat_map(|relay| members.neighbours().of(relay));
+    let clients = clients.filter_map(|short| members.get(short));
+    clients.filter(|it| members.is_stranded(it.short, &it.card)).map(|it| it.short).collect()
 }
 
 /// Starts to check the members that have `lost` their chains. They usually name other relays before

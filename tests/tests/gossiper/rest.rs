@@ -72,38 +72,45 @@ fn expect_verdict(net: &mut Cluster, dead: &[usize], ms: u64) {
 
 search!(a_fleet_behind_nat_comes_to_rest, quick: 6, long: 60);
 fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
-    seeds(runs, |seed| {
-        let rng = &mut Rng::with_seed(seed);
-        let servers = [1, 1, 2, 3, 45][rng.usize(..5)];
-        let devices = if servers > 3 { rng.usize(1..10) } else { rng.usize(2..40) };
-        let limit = if rng.u8(..4) == 0 { 1_000 } else { 0 };
-        println!("{servers} servers, and {devices} devices with the limit {limit}");
-        let net = &mut fleet(seed, servers, devices, limit);
-        net.run(120_000);
+    seeds(runs, come_to_rest_behind_nat);
+}
 
-        let sent = rest(net);
-        let by_servers: u64 = sent[..servers].iter().sum();
-        assert!(by_servers <= (400 * servers + 250 * devices) as u64, "{sent:?}");
-        for (device, bytes) in net.processes.iter().zip(&sent).skip(servers) {
-            // Few devices have more than one relay.
-            assert!(*bytes < 400 + 100 * relay_count(device).max(1), "{sent:?}");
-        }
+#[test]
+fn a_device_that_dies_with_its_relay_fails_in_time_although_another_has_left_that_relay() {
+    come_to_rest_behind_nat(1_354_453_592);
+}
 
-        let writer = rng.usize(servers..servers + devices);
-        set(net, writer, "news", b"1");
-        // Among many servers, a push can miss one. A limit can leave no room for it.
-        let max_ms = if servers <= 3 && limit == 0 { 40 } else { 3_000 };
-        net.until(max_ms, |it| it.get(writer, "news").is_some()).expect("the write");
+fn come_to_rest_behind_nat(seed: u64) {
+    let rng = &mut Rng::with_seed(seed);
+    let servers = [1, 1, 2, 3, 45][rng.usize(..5)];
+    let devices = if servers > 3 { rng.usize(1..10) } else { rng.usize(2..40) };
+    let limit = if rng.u8(..4) == 0 { 1_000 } else { 0 };
+    println!("{servers} servers, and {devices} devices with the limit {limit}");
+    let net = &mut fleet(seed, servers, devices, limit);
+    net.run(120_000);
 
-        net.loss = Box::new(move |_, _| if limit == 0 { 0.1 } else { 0.0 });
-        net.run(rng.u64(..10_000));
-        let mut dead = vec![rng.usize(servers..servers + devices)];
-        if servers > 1 && rng.bool() {
-            dead.push(rng.usize(..servers));
-        }
-        // A check needs eight round trips, and these can take seconds on a link with a limit.
-        expect_verdict(net, &dead, VERDICT_MS + 15 * limit);
-    });
+    let sent = rest(net);
+    let by_servers: u64 = sent[..servers].iter().sum();
+    assert!(by_servers <= (400 * servers + 250 * devices) as u64, "{sent:?}");
+    for (device, bytes) in net.processes.iter().zip(&sent).skip(servers) {
+        // Few devices have more than one relay.
+        assert!(*bytes < 400 + 100 * relay_count(device).max(1), "{sent:?}");
+    }
+
+    let writer = rng.usize(servers..servers + devices);
+    set(net, writer, "news", b"1");
+    // Among many servers, a push can miss one. A limit can leave no room for it.
+    let max_ms = if servers <= 3 && limit == 0 { 40 } else { 3_000 };
+    net.until(max_ms, |it| it.get(writer, "news").is_some()).expect("the write");
+
+    net.loss = Box::new(move |_, _| if limit == 0 { 0.1 } else { 0.0 });
+    net.run(rng.u64(..10_000));
+    let mut dead = vec![rng.usize(servers..servers + devices)];
+    if servers > 1 && rng.bool() {
+        dead.push(rng.usize(..servers));
+    }
+    // A check needs eight round trips, and these can take seconds on a link with a limit.
+    expect_verdict(net, &dead, VERDICT_MS + 15 * limit);
 }
 
 /// The members that the first one reaches over `links`, if the member `dead` passes nothing on.
