@@ -56,6 +56,7 @@ impl Controls {
 pub(crate) struct ReceivedPush {
     pub(crate) section: Push,
     pub(crate) controls: Vec<Control>,
+    pub(crate) behind_seconds: Option<u64>,
 }
 
 impl ReceivedPush {
@@ -67,7 +68,8 @@ impl ReceivedPush {
             Extensions::receipt(message).map(Control::Receipt),
             Extensions::doubts(message).map(Control::Suspicions),
         ];
-        ReceivedPush { section, controls: all.into_iter().flatten().collect() }
+        let controls = all.into_iter().flatten().collect();
+        ReceivedPush { section, controls, behind_seconds: Extensions::behind_seconds(message) }
     }
 
     /// Whether the push has a question, and the two hosts had the same state.

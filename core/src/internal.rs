@@ -21,6 +21,7 @@ use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
 use crate::messages::envelope::Stage;
+use crate::persist::StoredCopies;
 use crate::round::flow::Flow;
 use crate::round::terms::Terms;
 use crate::seal::Secret;
@@ -40,10 +41,11 @@ pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::round::lack::{Lack, Lacks};
 pub use crate::stream::fanout::Fanout;
-pub use crate::stream::pusher::Pusher;
+pub use crate::stream::pusher::{Backlog, Pusher};
 pub use crate::totals::Room;
 use crate::totals::Totals;
 pub use crate::wire::notice::{Invitation, Notice};
+pub use crate::wire::push::Weight;
 pub use crate::wire::receipt::{Objection, Question, Receipt};
 pub use crate::wire::scope::Scope;
 
@@ -395,6 +397,16 @@ impl Stream {
         self.end.session.is_unsealed
     }
 
+    /// Like `gossip`, for a stream with pushes. An earlier release runs every round in full.
+    pub const fn request_round(&mut self, weight: Weight) {
+        self.requested = Some(weight);
+    }
+
+    /// The number of rounds that were cut short.
+    pub const fn cut_rounds(&self) -> u64 {
+        self.end.cut_rounds
+    }
+
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
     /// accepts. If a full round of gossip is needed, this only records that in the [`Pusher`].
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
@@ -419,6 +431,11 @@ impl Stream {
 
 #[doc(hidden)]
 impl Exchange {
+    /// The number of rounds that were cut short.
+    pub const fn cut_rounds(&self) -> u64 {
+        self.end.cut_rounds
+    }
+
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
     /// accepts.
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
@@ -442,6 +459,16 @@ impl Exchange {
 }
 
 #[doc(hidden)]
+impl StoredCopies {
+    /// Like `update`, but also stores the clock of a host that is idle.
+    pub fn update_with_clock(&mut self, view: &View) -> Vec<u8> {
+        let mut out = self.update(view);
+        self.put_clock(&mut out, view);
+        out
+    }
+}
+
+#[doc(hidden)]
 impl Terms {
     /// Lets the message say whether this host has lately skipped a write of the peer.
     pub const fn set_skipped(&mut self, has_skipped: bool) {
@@ -456,6 +483,11 @@ impl Terms {
 
 #[doc(hidden)]
 impl Answer {
+    /// Whether the received message or this answer has cut the round short.
+    pub const fn is_cut(&self) -> bool {
+        self.is_cut
+    }
+
     /// The generation that the sender holds for this host's id, according to the received message.
     pub fn shown_generation(&self) -> Option<u64> {
         self.cx.own.map(|(generation, _)| generation)

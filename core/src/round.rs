@@ -18,6 +18,7 @@ pub(crate) mod apply;
 pub(crate) mod compare;
 mod compression;
 pub(crate) mod context;
+pub(crate) mod cut;
 pub(crate) mod decide;
 pub(crate) mod describe;
 pub(crate) mod flow;

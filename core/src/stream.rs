@@ -11,10 +11,12 @@
 //! push is only a shortcut. If one is lost or cannot be applied, a round delivers its updates.
 //!
 //! 1. [`outbox`](crate::data::outbox) records which shared keys and copies have changed.
-//! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
+//! 2. [`pusher`] tracks how far one stream has got, and builds its next push, with the
+//!    [`changes`] that fit.
 //! 3. [`control`](crate::control) lists what else nodes tell each other in a push.
 //! 4. [`fanout`] builds and applies the pushes that many hosts read.
 
+pub(crate) mod changes;
 mod endpoint;
 pub(crate) mod fanout;
 pub(crate) mod frame;
@@ -30,6 +32,7 @@ use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
 use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
+use crate::wire::push::Weight;
 
 pub use crate::stream::endpoint::Rounds;
 
@@ -67,7 +70,7 @@ impl Host {
     /// ```
     pub fn create_stream(&self, rounds: Rounds, mode: Mode) -> Stream {
         let end = Endpoint::new(&self.data, rounds, mode == Mode::Pull, None);
-        Stream { end, is_round_requested: rounds == Rounds::One }
+        Stream { end, requested: (rounds == Rounds::One).then_some(Weight::Full) }
     }
 
     /// Creates the responder's end of a connection.
@@ -92,8 +95,8 @@ impl Host {
 #[derive(Debug)]
 pub struct Stream {
     pub(crate) end: Endpoint,
-    /// Whether the program has requested a round that has not started yet.
-    is_round_requested: bool,
+    /// The round that the program has requested, until it starts.
+    pub(crate) requested: Option<Weight>,
 }
 
 impl Stream {
@@ -101,7 +104,9 @@ impl Stream {
     /// current round, if any, is complete. With [`Rounds::One`], this has no effect: the only round
     /// starts automatically.
     pub fn gossip(&mut self) {
-        self.is_round_requested |= self.end.rounds == Rounds::Many;
+        if self.end.rounds == Rounds::Many {
+            self.requested = Some(Weight::Full);
+        }
     }
 
     /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
@@ -145,7 +150,9 @@ impl Stream {
     pub fn push(&mut self, host: &mut Host) {
         let own = host.view().own_short();
         self.end.push(&mut host.data, |source| source.host == own);
-        self.is_round_requested |= self.pusher().is_some_and(Pusher::take_need_for_round);
+        if self.pusher().is_some_and(Pusher::take_need_for_round) {
+            self.gossip();
+        }
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.
@@ -195,9 +202,13 @@ impl Stream {
         begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
     ) -> Result<Vec<u8>, E> {
         let end = &mut self.end;
-        if self.is_round_requested && end.can_start_round() && max > 0 {
+        if let Some(weight) = self.requested
+            && end.can_start_round()
+            && max > 0
+        {
+            end.session.weight = weight;
             let syn = begin(end.terms(Some(Kind::SynAck)))?;
-            self.is_round_requested = false;
+            self.requested = None;
             end.start_round(syn);
         }
         Ok(end.outbound.take(max))

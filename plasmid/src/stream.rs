@@ -100,7 +100,9 @@ impl Host {
                     self.respond(message, terms, |message| delivery.set_peer(message))?;
                 delivery.note_arrival(&answer);
                 // Only rounds show what the peer holds. A push answers no message of this host.
-                if !answer.is_for_push() {
+                if answer.is_cut() {
+                    delivery.on_cut();
+                } else if !answer.is_for_push() {
                     delivery.start_round(position);
                     delivery.on_message(self, &mut answer)?;
                 }

@@ -76,6 +76,8 @@ pub mod tag {
     pub const CHANNELS: u64 = 64;
     /// The sender has lately skipped a write of the receiver on a stream.
     pub const SKIPPED: u64 = 66;
+    /// For how long the sender has been receiving a backlog.
+    pub const BEHIND: u64 = 68;
 }
 
 /// The version that stands for an eviction.

@@ -5,6 +5,7 @@ mod broadcast;
 mod delivery;
 mod relays;
 mod repair;
+mod weights;
 
 use plasmid_core::wire::Message;
 use plasmid_tests::craft::tag;

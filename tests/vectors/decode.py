@@ -22,6 +22,7 @@ LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 4
 LASTING, UNHEARD, SWEPT, CALL, AGES, PART, STAGE, FAILED = 48, 50, 52, 54, 56, 58, 60, 62
 CHANNELS = 64
 SKIPPED = 66
+BEHIND = 68
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -997,6 +998,7 @@ LENIENT = {
     FAILED: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
     CHANNELS: lambda _reader, _message: {},
     SKIPPED: lambda _reader, _message: {},
+    BEHIND: lambda reader, _: {"seconds": reader.varint()},
 }
 
 

@@ -17,7 +17,8 @@ use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::partners;
 use crate::maps::log::scan::Quota;
-use crate::stream::pusher::{Mark, put_outbox, put_own};
+use crate::stream::changes::{SentCopies, put_outbox, put_own};
+use crate::stream::pusher::Mark;
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
@@ -123,17 +124,19 @@ impl Pushes {
         from.own = from.own.max((end.own.0, 0));
         // Writing advances `from`. If some changes do not fit, `from` does not reach `end`.
         out.delta(usize::MAX, 1, |out, _| {
-            let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]));
+            let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]), 0);
             let free = free(out, &ages);
             let (len, ages_len) = (out.len(), ages.len());
             let mut first = from.outbox;
-            let _ = put_outbox(out, &mut ages, view, outbox, &mut from.outbox, free, |_| true);
+            let progress = (&mut from.outbox, &mut SentCopies::default());
+            let _ = put_outbox(out, &mut ages, view, outbox, progress, free, |_| true);
             if from != end {
                 // The receivers start a round anyway, and have most of these shared keys already.
                 out.truncate(len);
                 ages.truncate(ages_len);
                 let is_map = |item: &Item| view.copies.at(item.short).is_some();
-                let _ = put_outbox(out, &mut ages, view, outbox, &mut first, free, is_map);
+                let progress = (&mut first, &mut SentCopies::default());
+                let _ = put_outbox(out, &mut ages, view, outbox, progress, free, is_map);
             }
         });
         let has_more = from != end || loaded_from.is_some();

@@ -21,7 +21,7 @@ use crate::round::flow::Flow;
 use crate::round::grant::Grant;
 use crate::round::lack::Lack;
 use crate::round::terms::{Pushes, Terms};
-use crate::round::{Plan, Standing};
+use crate::round::{Plan, Standing, cut};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::{revivals, sections};
 use crate::state::State;
@@ -31,7 +31,7 @@ use crate::wire::call::{CallSection, Stage};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Sender};
-use crate::wire::push::Push;
+use crate::wire::push::{Push, Weight};
 use crate::wire::short::ShortId;
 
 /// A host without a clock advances its running time by this much for each received message.
@@ -136,7 +136,7 @@ impl Host {
         {
             flow.on_message(message, &answer.cx, state.copies.present() as u64);
         }
-        if answer.message.is_some() {
+        if answer.message.is_some() && !answer.is_cut {
             state.shared_mut().take_objections(message.sender.short);
         }
         state.shared_mut().learn(sinks, message, answer.has_all_shared, &answer.suspects);
@@ -226,6 +226,7 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
     if terms.stream.pushes == Pushes::Offered {
         out.features = terms.stream.offer;
     }
+    out.features.weight = terms.stream.weight;
     if terms.policy.controls_flow {
         out.rates = opening.rates;
     }
@@ -249,6 +250,7 @@ pub(super) fn extend_answer<'a>(
     let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
     if terms.policy.has_session {
         answer.features = Extensions::features(message).unwrap_or_default();
+        answer.cx.weight = cut::agreed_weight(message, terms);
         answer.has_peer_skipped = Extensions::has_skipped(message);
         answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
@@ -257,6 +259,7 @@ pub(super) fn extend_answer<'a>(
         }
         if is_syn {
             out.features = terms.stream.offer.agree(answer.features);
+            out.features.weight = answer.cx.weight;
             out.time = visitors::time(view, message.sender.id, applied.permanent_keys);
         }
     }
@@ -318,8 +321,9 @@ pub(super) fn read_push(
     answer: &mut Answer,
 ) {
     // A round fetches the updates that were skipped, and tells the peer of its dead values.
-    section.asks_for_round |= answer.cx.has_skipped;
-    section.asks_for_round |= view.shared.ledger().has_just_objected_to(message.sender.short);
+    if answer.cx.has_skipped || view.shared.ledger().has_just_objected_to(message.sender.short) {
+        section.asks_for_round = Some(Weight::Full);
+    }
     let push = ReceivedPush::read(section, message, view);
     answer.has_all_shared = push.has_found_same_state();
     answer.push = Some(push);

@@ -25,11 +25,12 @@ use crate::error::Error;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::{Host, parts};
 use crate::round;
-use crate::round::pinning;
 use crate::round::terms::{StreamTerms, Terms};
+use crate::round::{cut, pinning};
 use crate::state::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::Message;
+use crate::wire::push::Weight;
 
 /// Takes a [decoded](Terms::decode) message through the steps apply, answer and learn.
 ///
@@ -192,6 +193,7 @@ impl View {
         let mut answer =
             Answer { cx: applied.cx, is_for_follower: terms.is_read_only(), ..Answer::default() };
         if let Ok(Some(push)) = terms.push_in(message) {
+            answer.is_cut = push.cuts_round && terms.stream.weight != Weight::Full;
             parts::read_push(view, message, push, &mut answer);
         } else if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
@@ -207,6 +209,12 @@ impl View {
             answer.message = round::answer(view, message, found, terms, &grant, extensions, cx);
             answer.again = cx.again;
             answer.peer = message.sender.short;
+            if let Some(bytes) = &mut answer.message
+                && cut::is_too_long(bytes.len(), cx, terms)
+            {
+                *bytes = cut::push(view, terms, applied.cx.seed);
+                answer.is_cut = true;
+            }
         }
         answer
     }

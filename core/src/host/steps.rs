@@ -79,6 +79,8 @@ pub struct Answer {
     pub(crate) lacks: Vec<Lack>,
     /// Whether the peer of a stream has lately skipped a write of this host.
     pub(crate) has_peer_skipped: bool,
+    /// Whether the received message or this answer has [cut](crate::round::cut) the round short.
+    pub(crate) is_cut: bool,
 }
 
 impl Answer {

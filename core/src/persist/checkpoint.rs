@@ -151,13 +151,24 @@ impl StoredCopies {
         }
         put_ledger(&mut out, view, Some(self.ledger));
         self.ledger = view.shared().ledger_mark();
+        // A restarted host derives its clock from the stored one and the time since. That fails if
+        // the clock is set back meanwhile, and a running TTL then goes on from the stored time.
+        let lead = |clock: Clock| clock.now_ms.wrapping_sub(clock.wall_ms);
+        let is_idle = out.is_empty() && view.copies.expiry.is_empty();
+        if !is_idle || self.clock.map(lead) != view.env.clock.map(lead) {
+            self.put_clock(&mut out, view);
+        }
+        out
+    }
+
+    /// Appends a record of the host's clock, unless the store has that time.
+    pub(crate) fn put_clock(&mut self, out: &mut Vec<u8>, view: &View) {
         if let Some(clock) = view.env.clock
             && self.clock != Some(clock)
         {
-            Record::Clock(clock).put(&mut out);
+            Record::Clock(clock).put(out);
             self.clock = Some(clock);
         }
-        out
     }
 }
 

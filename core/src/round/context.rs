@@ -4,6 +4,7 @@ use crate::maps::log::checksum::Checksum;
 use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::round::sweep::Sweep;
+use crate::wire::push::Weight;
 use crate::wire::short::ShortId;
 
 /// Passed through the steps that handle a message. *Apply* and *answer* fill in their fields. The
@@ -30,6 +31,8 @@ pub(crate) struct Context {
 
     // From the step *answer*. They stay unset for a push, and for a sender with this host's id.
     pub(crate) policy: Policy,
+    /// The weight of the round, on which both ends of a stream have agreed.
+    pub(crate) weight: Weight,
     /// The answer's maximum size in bytes, before it is reduced to prevent traffic amplification.
     pub(crate) budget: usize,
     /// The generation and version of the peer's copy of this host's map.

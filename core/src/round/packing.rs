@@ -67,6 +67,7 @@ impl Terms {
     /// and [`Error::Malformed`] if the message was damaged.
     pub fn unpack<'b>(&mut self, bytes: &'b [u8]) -> Result<Cow<'b, [u8]>, Error> {
         Limit::MessageBytes.check(bytes.len() as u64, 0, self.message_bytes)?;
+        self.received_len = bytes.len();
         let config = &*self.config;
         if self.pads() && self.budget <= MAX_DATAGRAM {
             let max_len = (MAX_AMPLIFICATION * bytes.len()).saturating_sub(self.config.seal_len());

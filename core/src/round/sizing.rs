@@ -4,8 +4,10 @@
 //! The number of differences decides how large the next sketch is. It does not depend on the number
 //! of participants, only on how much is written between two rounds.
 
+use crate::round::cut::MAX_LIGHT_CELLS;
 use crate::round::describe::Request;
 use crate::round::terms::{Pushes, Terms};
+use crate::wire::push::Weight;
 use crate::wire::short::STEP;
 use crate::wire::sketch::MAX_CELLS;
 
@@ -101,7 +103,11 @@ impl Sizing {
         };
         let has_pushes = terms.stream.pushes == Pushes::Agreed;
         let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
-        Request::Sketch { cells: terms.stream.min_cells.max(cells as usize), digest_factor: 1 }
+        let mut cells = terms.stream.min_cells.max(cells as usize);
+        if terms.stream.weight == Weight::Light {
+            cells = cells.min(MAX_LIGHT_CELLS);
+        }
+        Request::Sketch { cells, digest_factor: 1 }
     }
 }
 

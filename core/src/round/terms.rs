@@ -13,7 +13,7 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::push::{Features, Push};
+use crate::wire::push::{Features, Push, Weight};
 use crate::wire::short::ShortId;
 
 /// The parameters for handling one message and its answer: the size limits, the sealing
@@ -29,6 +29,8 @@ pub struct Terms {
     pub(crate) budget: usize,
     /// The value of `budget` before the amplification limit reduced it for a short datagram.
     pub(crate) full_budget: usize,
+    /// The size of the received message, in bytes.
+    pub(crate) received_len: usize,
     /// Whether to seal the answer. Sealing uses the first secret.
     pub(crate) is_sealed: bool,
     pub(crate) policy: Policy,
@@ -63,6 +65,8 @@ pub struct StreamTerms {
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.
     pub(crate) progress: Option<Progress>,
+    /// The weight of the round in progress.
+    pub(crate) weight: Weight,
     /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
@@ -80,12 +84,13 @@ impl StreamTerms {
     pub(crate) const NONE: StreamTerms = StreamTerms {
         expected: None,
         pushes: Pushes::Off,
-        offer: Features { accepts_pushes: false, gives_receipts: false, is_read_only: false },
+        offer: Features::NONE,
         message_bytes: (0, 0),
         perishable_bytes: usize::MAX,
         min_cells: 0,
         asked: None,
         progress: None,
+        weight: Weight::Full,
         is_pull: false,
         is_read_only: false,
         is_unsealed: false,
@@ -160,6 +165,7 @@ impl View {
             message_bytes,
             budget,
             full_budget: budget,
+            received_len: 0,
             is_sealed: !self.env.config.secrets.is_empty() && !stream.is_unsealed,
             policy,
             stream,

@@ -16,6 +16,7 @@ use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
+use crate::wire::push::Weight;
 use crate::wire::short::ShortId;
 use crate::wire::swept::Swept;
 
@@ -89,7 +90,9 @@ pub(super) fn write(
     // An objection that does not fit is dropped, so the updates must leave room for it.
     let free = space - description.len();
     let free = free - extensions.wanted_len().min(free / 2);
-    let bytes = free.min(delta_limit(&missing, terms.stream.perishable_bytes));
+    // Only a full round can send the broadcasts in several messages.
+    let limit = if cx.weight == Weight::Full { terms.stream.perishable_bytes } else { usize::MAX };
+    let bytes = free.min(delta_limit(&missing, limit));
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.env.config.ordering,

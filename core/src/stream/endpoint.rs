@@ -13,6 +13,7 @@ use crate::stream::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Kind;
+use crate::wire::push::Weight;
 
 const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
 
@@ -43,6 +44,8 @@ pub(crate) struct Endpoint {
     /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
     first_kind: Option<Kind>,
     pub(super) completed_rounds: u64,
+    /// The number of rounds that were [cut](crate::round::cut) short.
+    pub(crate) cut_rounds: u64,
     /// `None` unless pushes are enabled.
     pub(crate) pusher: Option<Pusher>,
     /// Whether the last queued message is a push.
@@ -68,6 +71,7 @@ impl Endpoint {
             expected: first_kind,
             first_kind,
             completed_rounds: 0,
+            cut_rounds: 0,
             pusher: None,
             has_pushed_last: false,
             error: None,
@@ -203,13 +207,21 @@ impl Endpoint {
             return Err(OUT_OF_TURN);
         }
         let answer = respond(frame, terms)?;
+        if answer.is_cut {
+            if let Some(cut) = &answer.message {
+                self.queue(cut);
+            }
+            self.cut_rounds += 1;
+            self.end_round();
+            return Ok(());
+        }
         if let Some(pusher) = &mut self.pusher {
             if let Some(push) = answer.push {
                 pusher.on_push(push);
                 return Ok(());
             }
             pusher.on_features(answer.features);
-            if answer.is_first_ledger {
+            if answer.is_first_ledger && answer.cx.weight == Weight::Full {
                 pusher.ask_for_round();
             }
             pusher.is_peer_sealing = frame.first() == Some(&SEALED);
@@ -218,6 +230,7 @@ impl Endpoint {
             }
         }
         self.session.is_pull |= answer.features.is_read_only;
+        self.session.weight = answer.cx.weight;
         self.session.asked = answer.cx.asked;
         self.session.progress = answer.cx.progress;
         self.session.peer = Some(answer.peer);
@@ -236,8 +249,13 @@ impl Endpoint {
             if let Some(pusher) = &mut self.pusher {
                 pusher.on_round_completed();
             }
-            self.expected = if self.rounds == Rounds::Many { self.first_kind } else { None };
+            self.end_round();
         }
         Ok(())
+    }
+
+    fn end_round(&mut self) {
+        self.session.weight = Weight::Full;
+        self.expected = if self.rounds == Rounds::Many { self.first_kind } else { None };
     }
 }

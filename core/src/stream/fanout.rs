@@ -9,14 +9,10 @@ use crate::host::Host;
 use crate::host::steps::Applied;
 use crate::round::context::Context;
 use crate::round::terms::{Pushes, StreamTerms, Terms};
-use crate::stream::pusher::Pusher;
+use crate::stream::pusher::{LARGEST_UPDATE, Pusher};
 use crate::wire::bounds::MAX_LONG_MESSAGE;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
-
-/// A push has space for the largest key and value that the default limits allow. A write that did
-/// not fit would have to wait for a round, and would be lost if its writer were killed first.
-const QUOTA_BYTES: usize = (1 << 20) + (4 << 10);
 
 const MAX_REPEATED_BYTES: usize = 64 << 10;
 
@@ -42,7 +38,8 @@ impl Fanout {
     /// first push has all of it, so a reader can apply that push without a round.
     pub fn new(host: &mut Host) -> Self {
         let mut pusher = Pusher::new(&mut host.data);
-        pusher.quota.bytes = QUOTA_BYTES;
+        // A write that did not fit would wait for a round, and be lost if its writer were killed.
+        pusher.quota.bytes = LARGEST_UPDATE;
         pusher.on_features(pusher.offer);
         pusher.on_round_completed();
         if host.view().own().log.len() <= MAX_REPEATED_BYTES {

@@ -2,42 +2,41 @@
 //!
 //! A *push* is a message that delivers changes at once, outside of a round of gossip. A complete
 //! round shows that the peer has everything up to a [`Mark`]. Each push carries the changes after
-//! the mark, and advances it. If a push cannot carry them, the end asks for a round, and pushes
-//! nothing until that round has given it a new mark. The exception is a map with many *program
-//! messages*, which programs send to other members: only that map waits for the round. Likewise,
-//! only a delete that the host has already forgotten waits for it.
+//! the mark, and advances it. Between nodes, a large copy goes in parts. If a push cannot carry the
+//! changes, the end asks for a round, and pushes nothing until that round has given it a new mark.
+//! The exception is a map with many *program messages*, which programs send to other members: only
+//! that map waits for the round. So does a delete that the host has already forgotten.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::mem;
 
 use crate::control::{Control, Controls, ReceivedPush};
 use crate::data::Data;
-use crate::data::outbox::{Item, Outbox, Source};
+use crate::data::outbox::{Item, Source};
 use crate::maps::log::scan::Quota;
 use crate::maps::perishable::Label;
-use crate::round::compare::Missing;
-use crate::round::decide::Payload;
 use crate::round::describe::put_acked;
-use crate::round::put::Fit;
 use crate::round::terms::{StreamTerms, Terms};
-use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::stream::changes::{NeedsRound, SentCopies, put_outbox, put_own, put_part, put_shared};
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
-use crate::wire::delta::{Trailer, put_header};
 use crate::wire::entry::{Body, Entry};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Writer};
 use crate::wire::notice::Notice;
-use crate::wire::push::{Features, MAX_DIRECT, Push, Relay};
+use crate::wire::push::{Features, MAX_DIRECT, Push, Relay, Weight};
 use crate::wire::short::ShortId;
-use crate::wire::varint;
 
 /// The space in a push for the host's own map, and again for all other changes. Two of these and
 /// the longest other sections fit into a message on a stream.
 const QUOTA: Quota = Quota { bytes: 120 << 10, entries: 2048 };
+
+/// The space for the largest key and value that the default limits allow. Between two nodes, a push
+/// grows to this size for a single update.
+pub(super) const LARGEST_UPDATE: usize = (1 << 20) + (4 << 10);
 
 const MIN_BACKLOG_BYTES: usize = 16 << 10;
 
@@ -57,8 +56,14 @@ impl Mark {
     }
 }
 
-/// Some changes cannot be pushed, because they are too large or the outbox has dropped them.
-pub(crate) struct NeedsRound;
+/// What one node says about the changes that wait for slow links.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Backlog {
+    /// Whether the node has more changes for this stream than it has sent.
+    pub has_more: bool,
+    /// The seconds for which changes have been on their way to the node, on any stream.
+    pub behind_seconds: u64,
+}
 
 /// The pushes of one end of a stream.
 #[derive(Debug)]
@@ -69,14 +74,19 @@ pub struct Pusher {
     agreed: Features,
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
+    /// What the peer was sent of the changes after that mark.
+    sent_copies: SentCopies,
+    /// The copies whose changes before that mark exceed a push. Each push has a part of the first
+    /// one, beside the later changes.
+    large_copies: VecDeque<Item>,
     /// The host's mark at the last attempt to push.
     latest: Mark,
     /// A mark that is not later than the start of the current round.
     round_start: Mark,
     /// Whether the peer's last message of a round was *sealed*: encrypted with a cluster secret.
     pub(crate) is_peer_sealing: bool,
-    /// Whether a push has failed, in either direction, and only a round can repair that.
-    needs_round: bool,
+    /// The round that is needed, because a push has failed or may be lost, in either direction.
+    needed_round: Option<Weight>,
     /// Whether this end has yet to send a ping.
     must_ping: bool,
     /// Whether this end has yet to answer a ping.
@@ -91,6 +101,10 @@ pub struct Pusher {
     notice: Option<Notice>,
     relay: Relay,
     peer_relay: Relay,
+    /// The seconds by which this end is behind, and what the two ends have last told each other.
+    behind_seconds: u64,
+    told: Backlog,
+    peer_backlog: Backlog,
     /// The maps that get no pushes until a round is complete.
     left_to_round: BTreeSet<ShortId>,
     /// The generation and tick of the last push that had the ages of this host's program messages.
@@ -112,10 +126,12 @@ impl Pusher {
             offer: Features { accepts_pushes: true, ..Features::default() },
             agreed: Features::default(),
             sent: None,
+            sent_copies: SentCopies::default(),
+            large_copies: VecDeque::new(),
             latest: Mark::of(data),
             round_start: Mark::of(data),
             is_peer_sealing: true,
-            needs_round: false,
+            needed_round: None,
             must_ping: false,
             must_answer: false,
             has_answer: false,
@@ -124,6 +140,9 @@ impl Pusher {
             notice: None,
             relay: None,
             peer_relay: None,
+            behind_seconds: 0,
+            told: Backlog::default(),
+            peer_backlog: Backlog::default(),
             left_to_round: BTreeSet::new(),
             message_bytes: MAX_STREAM_MESSAGE,
             aged_at: None,
@@ -195,6 +214,45 @@ impl Pusher {
         if let Some(Control::Notice(notice)) = control { Some(notice) } else { None }
     }
 
+    /// Lets the next push tell the peer for how long changes have been on their way to this host.
+    /// Returns whether that is news.
+    pub const fn set_behind(&mut self, seconds: u64) -> bool {
+        mem::replace(&mut self.behind_seconds, seconds) != seconds
+    }
+
+    /// Whether changes wait at this end, or are on their way to either end on any of its streams.
+    pub const fn has_backlog(&self) -> bool {
+        self.told.has_more || self.behind_seconds > 0 || self.peer_backlog.behind_seconds > 0
+    }
+
+    /// Whether this end has told the peer that it has more changes for it.
+    pub const fn has_more(&self) -> bool {
+        self.told.has_more
+    }
+
+    /// What the peer has last said about its backlog. An earlier release says nothing.
+    pub const fn peer_backlog(&self) -> Backlog {
+        self.peer_backlog
+    }
+
+    /// What the peer should know about this end's backlog. Only a node is told.
+    fn backlog(&self, data: &Data, wants: &dyn Fn(Source) -> bool) -> Backlog {
+        if !self.has_receipts() {
+            return Backlog::default();
+        }
+        let end = Mark::of(data);
+        let has_more = match self.sent {
+            // A backlog that has overflowed the outbox lasts until a round has delivered it.
+            None => self.told.has_more,
+            Some(sent) => {
+                let has_own = sent.own != end.own && wants(Source::own(data.state.own_short()));
+                let has_maps = !self.large_copies.is_empty() || !self.left_to_round.is_empty();
+                has_own || has_maps || sent.outbox != end.outbox
+            }
+        };
+        Backlog { has_more, behind_seconds: self.behind_seconds }
+    }
+
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
     pub const fn set_message_bytes(&mut self, bytes: usize) {
         self.message_bytes = bytes;
@@ -221,7 +279,12 @@ impl Pusher {
 
     /// Records that only a round can show what the peer has.
     pub const fn ask_for_round(&mut self) {
-        self.needs_round = true;
+        self.needed_round = Some(Weight::Full);
+    }
+
+    /// Likewise, but a round of this weight is enough.
+    pub fn need_round(&mut self, weight: Weight) {
+        self.needed_round = self.needed_round.max(Some(weight));
     }
 
     /// Makes the next push ask the peer for a sign of life.
@@ -247,13 +310,14 @@ impl Pusher {
 
     /// Whether some changes of the host have been neither pushed nor skipped.
     pub(crate) fn is_behind(&self, data: &Data) -> bool {
-        self.sent.is_some_and(|sent| sent != Mark::of(data))
+        self.sent.is_some_and(|sent| sent != Mark::of(data)) || !self.large_copies.is_empty()
     }
 
     /// Passes over all changes so far, except those of the host's own map.
     pub(crate) fn skip_outbox(&mut self, data: &Data) {
         if let Some(sent) = &mut self.sent {
             sent.outbox = data.sinks.outbox.end();
+            self.large_copies.clear();
         }
     }
 
@@ -279,12 +343,17 @@ impl Pusher {
 
     /// Whether a round is needed to repair a push.
     pub const fn needs_round(&self) -> bool {
-        self.needs_round
+        self.needed_round.is_some()
     }
 
     /// Returns whether a round is needed to repair a push, and clears that need.
     pub fn take_need_for_round(&mut self) -> bool {
-        mem::take(&mut self.needs_round)
+        self.take_needed_round().is_some()
+    }
+
+    /// Likewise, but returns the weight of that round.
+    pub const fn take_needed_round(&mut self) -> Option<Weight> {
+        self.needed_round.take()
     }
 
     /// Sends a [`Control::Relay`].
@@ -331,8 +400,11 @@ impl Pusher {
     }
 
     /// Handles the flags and control messages of a received push.
-    pub(crate) fn on_push(&mut self, ReceivedPush { section: push, controls }: ReceivedPush) {
-        self.needs_round |= push.asks_for_round;
+    pub(crate) fn on_push(&mut self, received: ReceivedPush) {
+        let ReceivedPush { section: push, controls, behind_seconds } = received;
+        self.peer_backlog =
+            Backlog { has_more: push.has_more, behind_seconds: behind_seconds.unwrap_or(0) };
+        self.needed_round = self.needed_round.max(push.asks_for_round);
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
         if let Some(relay) = push.relay {
@@ -354,8 +426,9 @@ impl Pusher {
         wants: &dyn Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
         let has_changes = self.is_behind(data) && !stream.is_pull;
-        let has_requests = self.must_ping || self.needs_round && is_responder;
+        let has_requests = self.must_ping || self.needs_round() && is_responder;
         let has_requests = has_requests || self.outgoing.iter().next().is_some();
+        let has_requests = has_requests || self.backlog(data, wants) != self.told;
         if !self.is_agreed() || !has_changes && !has_requests && !self.must_answer {
             self.must_answer = false;
             return None;
@@ -369,6 +442,7 @@ impl Pusher {
         let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
         if let Some(Control::Suspicions(lines)) = suspicions {
             let push = Push::default();
+            self.told = Backlog::default();
             Extensions { push: Some(&push), doubts: Some(&lines), ..Extensions::default() }
                 .put(&mut out);
             return Some(terms.pack(out.finish(), false, data.state.rng.u64(..)));
@@ -378,7 +452,10 @@ impl Pusher {
         if has_changes && let Some(sent) = self.sent {
             let put = |out: &mut Vec<u8>, _| self.put_changes(out, &mut lines, data, sent, wants);
             self.sent = out.delta(usize::MAX, 200, put).ok();
-            self.needs_round |= self.sent.is_none();
+            if self.sent.is_none() {
+                self.ask_for_round();
+                self.large_copies.clear();
+            }
         }
         let has_updates = out.len() > start;
         let is_complete = !self.is_behind(data);
@@ -396,14 +473,19 @@ impl Pusher {
                 Control::Suspicions(_) => {}
             }
         }
+        let backlog = self.backlog(data, wants);
+        let is_backlog_new = mem::replace(&mut self.told, backlog) != backlog;
         let push = Push {
-            asks_for_round: is_responder && self.take_need_for_round(),
+            asks_for_round: if is_responder { self.take_needed_round() } else { None },
             is_ping: mem::take(&mut self.must_ping),
             is_answer: must_answer && self.has_receipts(),
+            cuts_round: false,
+            has_more: backlog.has_more,
             relay,
         };
         let has_sections = notice.is_some() || question.is_some() || receipt.is_some();
-        if !has_updates && !must_answer && !has_sections && push == Push::default() {
+        let has_flags = push != Push { has_more: backlog.has_more, ..Push::default() };
+        if !has_updates && !must_answer && !has_sections && !has_flags && !is_backlog_new {
             return None;
         }
         if receipt.is_some() {
@@ -415,6 +497,7 @@ impl Pusher {
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ages: Ages::of(lines),
+            behind_seconds: (backlog.behind_seconds > 0).then_some(backlog.behind_seconds),
             ..Extensions::default()
         };
         if let Some(question) = &question {
@@ -436,7 +519,7 @@ impl Pusher {
 
     /// Builds a push that objects to the peer's dead values: shared values whose deletes are
     /// forgotten. The last message of a round gets no answer that could do so.
-    pub(crate) fn objections(&self, data: &mut Data, stream: StreamTerms) -> Option<Vec<u8>> {
+    pub(crate) fn objections(&mut self, data: &mut Data, stream: StreamTerms) -> Option<Vec<u8>> {
         let peer = stream.peer?;
         if !self.is_agreed() || !data.state.view.shared.ledger().has_just_objected_to(peer) {
             return None;
@@ -446,12 +529,15 @@ impl Pusher {
         let terms = self.terms(view, stream);
         let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let push = Push::default();
+        self.told = Backlog::default();
         Extensions { push: Some(&push), objections, ..Extensions::default() }.put(&mut out);
         Some(terms.pack(out.finish(), false, data.state.rng.u64(..)))
     }
 
     fn terms(&self, view: &View, stream: StreamTerms) -> Terms {
-        let mut terms = view.stream_terms(stream);
+        // The quotas limit a push, which can be as long as any message that the peer accepts.
+        let limit = stream.message_bytes.1;
+        let mut terms = view.stream_terms(StreamTerms { message_bytes: (limit, limit), ..stream });
         // If the config allows it, do not seal for a peer that does not seal: it may lack a secret.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
         terms
@@ -464,146 +550,112 @@ impl Pusher {
         ages: &mut Vec<AgeLine>,
         data: &Data,
         mut sent: Mark,
-        wants: impl Fn(Source) -> bool,
+        wants: &dyn Fn(Source) -> bool,
     ) -> Result<Mark, NeedsRound> {
-        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
+        let view = &data.state.view;
+        if wants(Source::own(view.own_short())) && sent.own != view.own().reached() {
+            self.put_own_changes(out, ages, view, &mut sent.own)?;
+        }
+        self.put_items(out, ages, data, &mut sent.outbox, wants)?;
+        if let Some(item) = self.large_copies.pop_front()
+            && wants(item.source)
+        {
+            let copies = &mut self.sent_copies;
+            match put_part(out, ages, view, &item, copies, self.quota, LARGEST_UPDATE) {
+                Ok(true) => self.large_copies.push_back(item),
+                Ok(false) => {}
+                Err(NeedsRound) => self.leave_to_round(view, item.short, item.version)?,
+            }
+        }
+        if sent.outbox == data.sinks.outbox.end() && self.large_copies.is_empty() {
+            self.sent_copies = SentCopies::default();
+        }
+        Ok(sent)
+    }
+
+    /// Appends the updates of the host's own map after `sent`, and advances `sent`.
+    fn put_own_changes(
+        &mut self,
+        out: &mut Vec<u8>,
+        ages: &mut Vec<AgeLine>,
+        view: &View,
+        sent: &mut (u64, u64),
+    ) -> Result<(), NeedsRound> {
         let own = view.own_short();
-        let Pusher { left_to_round: left, needs_round, own_from, quota, aged_at, .. } = self;
         // Send the ages of own program messages only once a tick. The peer extrapolates in between.
         let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
-        if wants(Source::own(own)) && sent.own != view.own().reached() {
-            let ages = if *aged_at == Some(tick) { None } else { Some(&mut *ages) };
-            if left.contains(&own)
-                || put_own(out, ages, view, &mut sent.own, *own_from, *quota).is_err()
-            {
-                if left.insert(own) && !Label::is_needed(&view.copies, own, sent.own.1) {
-                    return Err(NeedsRound);
-                }
-                (sent.own, *needs_round) = (view.own().reached(), true);
-            }
+        let due_ages = if self.aged_at == Some(tick) { None } else { Some(&mut *ages) };
+        let largest = if self.has_receipts() { LARGEST_UPDATE } else { 0 };
+        if self.left_to_round.contains(&own) {
+            *sent = view.own().reached();
+            self.ask_for_round();
+        } else if put_own(out, due_ages, view, sent, self.own_from, self.quota, largest).is_err() {
+            self.leave_to_round(view, own, sent.1)?;
+            *sent = view.own().reached();
         }
         if !ages.is_empty()
             && view.env.is_node()
             && view.copies.senders.own.is_some_and(|it| it.origin != own)
         {
-            *aged_at = Some(tick);
+            self.aged_at = Some(tick);
         }
+        Ok(())
+    }
+
+    /// Appends the items of the outbox from `position` on, and advances `position`.
+    fn put_items(
+        &mut self,
+        out: &mut Vec<u8>,
+        ages: &mut Vec<AgeLine>,
+        data: &Data,
+        position: &mut u64,
+        wants: &dyn Fn(Source) -> bool,
+    ) -> Result<(), NeedsRound> {
+        let view = &data.state.view;
+        let outbox = &data.sinks.outbox;
         loop {
             let is_pushed = |item: &Item| {
                 if !wants(item.source) {
                     return false;
                 }
-                let is_left = left.contains(&item.short) || item.is_gone(view);
-                *needs_round |= is_left;
-                !is_left
+                let is_left = self.left_to_round.contains(&item.short) || item.is_gone(view);
+                if is_left {
+                    self.needed_round = Some(Weight::Full);
+                }
+                !is_left && self.large_copies.iter().all(|large| large.short != item.short)
             };
-            if put_outbox(out, ages, view, outbox, &mut sent.outbox, *quota, is_pushed).is_ok() {
-                return Ok(sent);
+            let progress = (&mut *position, &mut self.sent_copies);
+            if put_outbox(out, ages, view, outbox, progress, self.quota, is_pushed).is_ok() {
+                return Ok(());
             }
-            let item = outbox.since(sent.outbox).and_then(|mut items| items.next());
-            let Item { short, version, .. } = item.ok_or(NeedsRound)?;
-            if !Label::is_needed(&view.copies, short, version) {
-                return Err(NeedsRound);
+            // The next item exceeds the quota. Only a node accepts a longer push.
+            let item = outbox.since(*position).and_then(|mut items| items.next());
+            let item = item.ok_or(NeedsRound)?;
+            match view.held(item.short) {
+                Some(Held::Map(_)) if self.has_receipts() => self.large_copies.push_back(item),
+                Some(Held::Key(key)) if self.has_receipts() && key.bytes.len() < LARGEST_UPDATE => {
+                    put_shared(out, &key, &mut Quota { bytes: usize::MAX, entries: 1 });
+                    *position += 1;
+                    return Ok(());
+                }
+                _ => self.leave_to_round(view, item.short, item.version)?,
             }
-            left.insert(short);
         }
     }
-}
 
-/// Appends the updates of the host's own map after `sent`, and advances `sent`.
-pub(crate) fn put_own(
-    out: &mut Vec<u8>,
-    ages: Option<&mut Vec<AgeLine>>,
-    view: &View,
-    sent: &mut (u64, u64),
-    from: Option<u64>,
-    mut free: Quota,
-) -> Result<(), NeedsRound> {
-    let own = view.own();
-    if sent.0 != own.generation {
-        return Err(NeedsRound);
-    }
-    let Some(mut missing) =
-        Missing::after(ages.is_some().then_some(view), view.own_short(), own, sent.1)
-    else {
-        return Ok(());
-    };
-    if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
-        *held = from;
-    }
-    let fit = missing.put(out, &mut free);
-    if let Some(ages) = ages
-        && let Some(label) = missing.sent_label()
-    {
-        ages.push(label.to_line());
-    }
-    *sent = match fit {
-        Fit::All => own.reached(),
-        // A partial push is valid only if the peer has missed no compaction. Otherwise the peer
-        // must check which of its entries still exist, and only a round tells how far it has got.
-        Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
-        Fit::Part { .. } | Fit::Nothing => return Err(NeedsRound),
-    };
-    Ok(())
-}
-
-/// Appends the current state of the items from `position` on, and advances `position`.
-pub(crate) fn put_outbox(
-    out: &mut Vec<u8>,
-    ages: &mut Vec<AgeLine>,
-    view: &View,
-    outbox: &Outbox,
-    position: &mut u64,
-    mut free: Quota,
-    mut wants: impl FnMut(&Item) -> bool,
-) -> Result<(), NeedsRound> {
-    let start = out.len();
-    // For each copy, the lowest version after which this push has its updates.
-    let mut written = BTreeMap::new();
-    for item @ Item { short, version, .. } in outbox.since(*position).ok_or(NeedsRound)? {
-        let before = out.len();
-        let held = if wants(&item) { view.held(short) } else { None };
-        let fits = match held {
-            None => true,
-            // Only the first fragments of the key have arrived, or its value is dead.
-            Some(Held::Key(key)) if key.version == 0 || key.is_set_aside() => true,
-            // If the key was written again, a later item stands for it.
-            Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
-            // Leave this map to the next round. A push cannot say that its owner may be dead.
-            Some(copy) if view.is_unheard(&copy) => true,
-            // An earlier item covers this one, unless a new generation has restarted the versions.
-            Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
-            Some(Held::Map(copy)) => {
-                written.insert(short, version);
-                Missing::after(view, short, copy, version).is_none_or(|missing| {
-                    let fits = missing.put(out, &mut free) == Fit::All;
-                    if fits && let Some(label) = missing.sent_label() {
-                        ages.push(label.to_line());
-                    }
-                    fits
-                })
-            }
-        };
-        if !fits {
-            out.truncate(before);
-            return if before == start { Err(NeedsRound) } else { Ok(()) };
+    /// Handles a change after `version` that fits into no push. If its map has program messages,
+    /// only that map waits for a round. Otherwise all changes do.
+    fn leave_to_round(
+        &mut self,
+        view: &View,
+        short: ShortId,
+        version: u64,
+    ) -> Result<(), NeedsRound> {
+        if !Label::is_needed(&view.copies, short, version) {
+            return Err(NeedsRound);
         }
-        *position += 1;
+        self.left_to_round.insert(short);
+        self.ask_for_round();
+        Ok(())
     }
-    Ok(())
-}
-
-/// Appends the write of a shared key, and subtracts it from `free`. Returns whether it fits.
-fn put_shared(out: &mut Vec<u8>, key: &SharedKey<'_>, free: &mut Quota) -> bool {
-    let (start, entry) = (out.len(), key.bytes);
-    if entry.len() > free.bytes {
-        return false;
-    }
-    put_header(out, key.key, 0, 0);
-    varint::put_bytes(out, entry);
-    Trailer { is_shared: true, ..Trailer::bare(key.version) }.put(out);
-    let rest = free.bytes.checked_sub(out.len() - start).zip(free.entries.checked_sub(1));
-    let Some((bytes, entries)) = rest else { return false };
-    *free = Quota { bytes, entries };
-    true
 }

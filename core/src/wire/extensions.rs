@@ -22,6 +22,7 @@ use crate::wire::sketch::Cell;
 use crate::wire::swept::Swept;
 use crate::wire::time::Time;
 use crate::wire::unheard;
+use crate::wire::varint;
 
 /// The size of a section without a body.
 const FLAG_LEN: usize = 2;
@@ -66,6 +67,8 @@ pub(crate) struct Extensions<'a> {
     pub(crate) accepts_channels: bool,
     /// Whether the sender has lately skipped a write of the receiver on this stream.
     pub(crate) has_skipped: bool,
+    /// The seconds for which changes have been on their way to the sender.
+    pub(crate) behind_seconds: Option<u64>,
 }
 
 // Reading.
@@ -178,6 +181,10 @@ impl Extensions<'_> {
         body(message, tag::SKIPPED).is_some()
     }
 
+    pub(crate) fn behind_seconds(message: &Message<'_>) -> Option<u64> {
+        body(message, tag::BEHIND)?.varint().ok()
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
@@ -283,6 +290,7 @@ impl Extensions<'_> {
         if self.has_skipped {
             out.flag(tag::SKIPPED);
         }
+        put(out, tag::BEHIND, self.behind_seconds, |seconds, out| varint::put(out, seconds));
     }
 }
 

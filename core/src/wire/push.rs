@@ -24,6 +24,10 @@ const READ_ONLY: u8 = 2;
 /// holds the peer's state. It accepts pushes if the peer has this flag too.
 const GIVES_RECEIPTS: u8 = 4;
 
+/// The flags in `features` by which both ends agree on the [`Weight`] of this round.
+const LIGHT: u8 = 8;
+const MEDIUM: u8 = 16;
+
 /// The size of the section `features`, in bytes.
 const FEATURES_LEN: usize = 3;
 
@@ -33,6 +37,9 @@ const STARTS_RELAY: u8 = 2;
 const ENDS_RELAY: u8 = 4;
 const PING: u8 = 8;
 const ANSWER: u8 = 16;
+const CUTS_ROUND: u8 = 32;
+const HAS_MORE: u8 = 64;
+const ASKS_FOR_MEDIUM: u8 = 128;
 
 /// The rules that a stream with pushes checks, beyond those of the decoder.
 const NOT_AN_ACK: &str = "a push is not an Ack, or asks for an answer";
@@ -46,15 +53,31 @@ pub(crate) const MAX_DIRECT: usize = 1024;
 /// short ids of the peers that the sender reaches directly. `None` withdraws the request.
 pub(crate) type Relay = Option<Vec<ShortId>>;
 
+/// How much a round may transfer. An end *cuts* a round short rather than send more.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Weight {
+    /// A few small updates.
+    Light,
+    /// About as much as one push.
+    Medium,
+    /// All that is missing.
+    #[default]
+    Full,
+}
+
 /// The section `push`, which marks a message of the kind `Ack` as a push.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Push {
-    /// Whether the sender asks the initiator to start a round.
-    pub(crate) asks_for_round: bool,
+    /// The round that the sender asks the initiator to start. It is never light.
+    pub(crate) asks_for_round: Option<Weight>,
     /// Whether the sender asks for any message, as a sign of life.
     pub(crate) is_ping: bool,
     /// Whether the push answers a ping, and so shows that its sender still receives messages.
     pub(crate) is_answer: bool,
+    /// Whether the push takes the place of the next message of a round, and cuts that round.
+    pub(crate) cuts_round: bool,
+    /// Whether further changes wait for this stream at the sender.
+    pub(crate) has_more: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
 }
@@ -65,17 +88,32 @@ pub(crate) struct Features {
     pub(crate) accepts_pushes: bool,
     pub(crate) is_read_only: bool,
     pub(crate) gives_receipts: bool,
+    /// The weight of this one round.
+    pub(crate) weight: Weight,
 }
 
 impl Features {
+    pub(crate) const NONE: Features = Features {
+        accepts_pushes: false,
+        is_read_only: false,
+        gives_receipts: false,
+        weight: Weight::Full,
+    };
+
     /// Reads what a message of this kind announces.
     pub(super) fn read(mut body: Reader<'_>, kind: Kind) -> Self {
         let flags = body.varint().ok();
         let has = |flag| flags.is_some_and(|flags| flags & u64::from(flag) > 0);
+        let weight = match (has(LIGHT), has(MEDIUM)) {
+            (true, _) => Weight::Light,
+            (false, true) => Weight::Medium,
+            (false, false) => Weight::Full,
+        };
         Features {
             accepts_pushes: has(ACCEPTS_PUSHES) && kind != Kind::Ack,
             is_read_only: has(READ_ONLY) && kind == Kind::SynAck,
             gives_receipts: has(GIVES_RECEIPTS) && kind != Kind::Ack,
+            weight,
         }
     }
 
@@ -83,7 +121,12 @@ impl Features {
     pub(crate) const fn agree(self, peer: Features) -> Self {
         let gives_receipts = self.gives_receipts && peer.gives_receipts;
         let accepts_pushes = self.accepts_pushes && peer.accepts_pushes || gives_receipts;
-        Features { accepts_pushes, is_read_only: self.is_read_only, gives_receipts }
+        Features {
+            accepts_pushes,
+            is_read_only: self.is_read_only,
+            gives_receipts,
+            weight: Weight::Full,
+        }
     }
 
     /// The size of the section, in bytes. It is omitted if it would announce nothing.
@@ -94,7 +137,9 @@ impl Features {
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         let flags = flag(self.accepts_pushes, ACCEPTS_PUSHES)
             | flag(self.is_read_only, READ_ONLY)
-            | flag(self.gives_receipts, GIVES_RECEIPTS);
+            | flag(self.gives_receipts, GIVES_RECEIPTS)
+            | flag(self.weight == Weight::Light, LIGHT)
+            | flag(self.weight == Weight::Medium, MEDIUM);
         out.push(flags);
     }
 }
@@ -122,8 +167,15 @@ impl Push {
             _ => return Err(Error::Malformed(BAD_RELAY)),
         };
         let has = |flag| flags & flag > 0;
-        let (is_ping, is_answer) = (has(PING), has(ANSWER));
-        Ok(Push { asks_for_round: has(ASKS_FOR_ROUND), is_ping, is_answer, relay })
+        let weight = if has(ASKS_FOR_MEDIUM) { Weight::Medium } else { Weight::Full };
+        Ok(Push {
+            asks_for_round: has(ASKS_FOR_ROUND).then_some(weight),
+            is_ping: has(PING),
+            is_answer: has(ANSWER),
+            cuts_round: has(CUTS_ROUND),
+            has_more: has(HAS_MORE),
+            relay,
+        })
     }
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
@@ -132,8 +184,13 @@ impl Push {
             Some(None) => (ENDS_RELAY, &[][..]),
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
-        let signs = flag(self.is_ping, PING) | flag(self.is_answer, ANSWER);
-        out.push(relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | signs);
+        let flags = flag(self.asks_for_round.is_some(), ASKS_FOR_ROUND)
+            | flag(self.asks_for_round == Some(Weight::Medium), ASKS_FOR_MEDIUM)
+            | flag(self.is_ping, PING)
+            | flag(self.is_answer, ANSWER)
+            | flag(self.cuts_round, CUTS_ROUND)
+            | flag(self.has_more, HAS_MORE);
+        out.push(relay_flag | flags);
         out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
     }
 }

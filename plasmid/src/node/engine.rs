@@ -35,6 +35,7 @@ pub(crate) mod addresses;
 mod command;
 mod context;
 mod discovery;
+mod freshness;
 mod health;
 mod identity;
 pub(crate) mod io;
@@ -47,6 +48,7 @@ mod problems;
 mod pushes;
 mod receipts;
 mod refusals;
+mod repairs;
 mod rounds;
 mod siblings;
 pub(crate) mod storage;
@@ -59,7 +61,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::internal::{Control, Invitation};
+use plasmid_core::internal::{Control, Invitation, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -69,8 +71,9 @@ use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
 use crate::node::engine::addresses::own::OwnAddresses;
-use crate::node::engine::context::{Command, Context};
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
+use crate::node::engine::freshness::Freshness;
 use crate::node::engine::health::Health;
 use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
@@ -84,6 +87,7 @@ use crate::node::engine::membership::Membership;
 use crate::node::engine::problems::Problems;
 use crate::node::engine::pushes::Pushes;
 use crate::node::engine::receipts::Receipts;
+use crate::node::engine::repairs::Repairs;
 use crate::node::engine::rounds::Rounds;
 use crate::node::engine::siblings::Siblings;
 use crate::node::engine::storage::Storage;
@@ -146,6 +150,8 @@ pub(crate) struct Engine {
     pushes: Pushes,
     siblings: Siblings,
     rounds: Rounds,
+    repairs: Repairs,
+    freshness: Freshness,
     receipts: Receipts,
     search: Search,
     closing: Closing,
@@ -189,6 +195,7 @@ macro_rules! needs {
             layout: &$it.layout,
             liveness: &$it.liveness,
             identity: &$it.identity,
+            receipts: &$it.receipts,
             is_downloading: $it.search.is_downloading(),
         }
     };
@@ -237,6 +244,8 @@ impl Engine {
             pushes: Pushes::default(),
             siblings: Siblings::default(),
             rounds: Rounds::new(rng),
+            repairs: Repairs::default(),
+            freshness: Freshness::default(),
             receipts: Receipts::new(is_courier),
             search,
             closing: Closing::default(),
@@ -277,7 +286,7 @@ impl Engine {
             Event::Drained => self.pushes.on_drained(self.layout.routes()),
             // While a socket is full, the changes for it wait in the host's state.
             Event::Blocked(id) => self.links.hold(id, Hold::Socket),
-            Event::Unblocked(id) => self.links.release(id, Hold::Socket, now),
+            Event::Unblocked(id) => self.links.release(id, Hold::Socket, now)?,
             Event::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
             Event::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
             Event::Accepted(id, ends) => {
@@ -395,7 +404,7 @@ impl Engine {
         let (mut network, ring) = (self.links.stats(), self.siblings.counts());
         network.bytes_in += ring.bytes_in;
         network.bytes_out += ring.bytes_out;
-        let behind = self.rounds.behind(self.membership.roster(), self.now);
+        let behind = self.freshness.behind(self.membership.roster(), self.now);
         let dismissed = self.links.dismissed();
         Counts { network, judgements: self.liveness.counts(), ring, behind, dismissed }
     }
@@ -445,7 +454,7 @@ impl Engine {
         match event {
             LinkEvent::Changed(arrival) => self.on_arrival(arrival)?,
             LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
-            LinkEvent::NeedsRound(id) => self.rounds.on_needed(id, cx),
+            LinkEvent::NeedsRound(id, weight) => self.rounds.on_needed(id, weight, cx),
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
             LinkEvent::CallFailed { address, error, time } => {
                 self.liveness.on_call_failed((address, time), error.kind(), cx);
@@ -487,10 +496,20 @@ impl Engine {
                 self.discovery.on_round_done(link, cx);
                 self.addresses.on_round_done(link, cx);
                 self.search.on_round_done(link, cx);
-                self.rounds.on_round_done(link, cx.now);
+                self.repairs.on_round_done(link.id);
+                self.freshness.on_contact(link, cx.now);
                 self.receipts.on_round_done(link, cx);
                 self.siblings.on_round_done(link, cx);
                 self.read_ring(true)?;
+            }
+            Sign::Backlog(age) => {
+                if self.freshness.on_backlog(link, age) {
+                    self.turn_at = self.now;
+                }
+            }
+            Sign::RoundCut => {
+                self.repairs.on_round_cut(link, cx.now);
+                self.freshness.on_contact(link, cx.now);
             }
             Sign::Control(control, before) => match control {
                 Control::Relay(direct) => self.layout.on_request(link, direct.as_deref(), cx.now),
@@ -513,6 +532,9 @@ impl Engine {
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
+        if let Some(link) = arrival.link.and_then(|id| self.links.get(id)) {
+            self.freshness.on_contact(link, self.now);
+        }
         self.rounds.on_change();
         self.membership.on_change(self.now)
     }
@@ -536,7 +558,7 @@ impl Engine {
             Command::Route(id) => self.links.route(id, !self.receipts.is_asking(id))?,
             Command::Confirm(id, position) => self.links.confirm(id, position)?,
             Command::Hold(id, hold) => self.links.hold(id, hold),
-            Command::Release(id, hold) => self.links.release(id, hold, now),
+            Command::Release(id, hold) => self.links.release(id, hold, now)?,
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
             Command::ProbeLink(id) => {
@@ -550,10 +572,11 @@ impl Engine {
                 }
             }
             Command::Reroute { is_late } => self.layout.reroute(is_late, cx),
-            Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
-                true => self.rounds.request(id, urgency),
-                false => self.links.ask_for_round(id),
-            },
+            Command::Round(id, Urgency::Early) => {
+                self.ask_for_round(id, Urgency::Early, Weight::Light)
+            }
+            Command::Round(id, urgency) => self.ask_for_round(id, urgency, Weight::Full),
+            Command::Repair(id) => self.ask_for_round(id, Urgency::Paced, Weight::Medium),
             Command::Redial(address) => {
                 if self.discovery.redial(address, needs!(self), cx) {
                     self.links.call(address, PROBE, now);
@@ -577,12 +600,22 @@ impl Engine {
         Ok(())
     }
 
+    /// Only the end that has opened a connection starts its rounds. The other one asks for them.
+    fn ask_for_round(&mut self, id: LinkId, urgency: Urgency, weight: Weight) {
+        if self.links.get(id).is_some_and(Link::is_outbound) {
+            self.rounds.request(id, urgency, weight);
+        } else {
+            self.links.ask_for_round(id, weight);
+        }
+    }
+
     /// Lets each part do what is due. The order is a contract, because each step reads the results
     /// of those above it:
     ///
     /// | Step | Why it stands here |
     /// |---|---|
     /// | `expire_links` | No later step may count on a connection that has timed out. |
+    /// | `share_lag` | A backlog explains late answers, and holds repairs back. |
     /// | `follow_members` | It judges members by the closed links. Later steps read its roster. |
     /// | `tick` | It finds spare connections and problems, by that roster. |
     /// | `choose_routes` | The routes must avoid the members that have just failed. |
@@ -597,6 +630,7 @@ impl Engine {
     /// for an earlier one makes that part's deadline due, and another turn follows at once.
     fn turn(&mut self, wall: Duration) -> Result<(), Error> {
         self.expire_links()?;
+        self.share_lag();
         self.follow_members()?;
         if self.tick_at <= self.now {
             self.tick(wall)?;
@@ -634,6 +668,12 @@ impl Engine {
         self.links.poll(self.now);
         self.identity.poll(context!(self))?;
         self.dispatch()
+    }
+
+    /// Tells the peers for how long changes have been on their way to this node.
+    fn share_lag(&mut self) {
+        self.freshness.poll(&self.layout, context!(self));
+        self.links.tell_behind(self.freshness.lag_seconds());
     }
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
@@ -711,8 +751,14 @@ impl Engine {
         self.discovery.on_tick(needs!(self), cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pushes.on_tick(routes);
-        self.problems.on_tick(&self.liveness, self.siblings.problem(&self.layout, cx), cx);
+        self.freshness.on_tick();
+        let ring = self.siblings.problem(&self.layout, cx);
+        self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
+        let is_lagging = self.freshness.lag_seconds() > 0;
+        if let Some((id, weight)) = self.repairs.next(&self.links, is_lagging, self.now) {
+            self.ask_for_round(id, Urgency::Paced, weight);
+        }
         self.dispatch()
     }
 
@@ -730,8 +776,8 @@ impl Engine {
     fn connect(&mut self) -> Result<(), Error> {
         self.discovery.poll(context!(self));
         self.dispatch()?;
-        while let Some(id) = self.rounds.next_round(&*context!(self))? {
-            self.links.start_round(id, self.now);
+        while let Some((id, weight)) = self.rounds.next_round(&*context!(self)) {
+            self.links.start_round(id, weight, self.now);
         }
         while let Some(address) = self.discovery.next_call(needs!(self), &*context!(self)) {
             self.links.call(address, CALL, self.now);

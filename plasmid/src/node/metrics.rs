@@ -86,7 +86,7 @@ const METRICS: &[Metric] = &[
     },
     Metric {
         name: "behind_seconds",
-        help: "The time since this node has last completed a round. It is 0 for the only member.",
+        help: "How old this node's state may be, by its slow links and its last news of a member.",
         series: &[series("behind_seconds", |s| s.engine.behind.as_secs())],
     },
     Metric {

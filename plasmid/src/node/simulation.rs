@@ -7,10 +7,12 @@
 mod address_tests;
 mod aftermath_tests;
 mod basic_tests;
+mod bottleneck;
 mod checks;
 mod closing_tests;
 mod cluster;
 mod confirm_tests;
+mod cost_tests;
 mod deployment;
 mod deployment_tests;
 mod driver;

@@ -48,7 +48,7 @@ pub(crate) struct Counts {
     pub(crate) network: Stats,
     pub(crate) judgements: Judgements,
     pub(crate) ring: RingCounts,
-    /// The time since the last complete round with a member. Zero if the node knows no member.
+    /// How old the node's state may be. Zero if the node knows no member.
     pub(crate) behind: Duration,
     /// The connections that the node has closed because it had too many.
     pub(crate) dismissed: u64,

@@ -55,6 +55,8 @@ pub(crate) struct Problems {
     pub(crate) data_dir: Vec<String>,
     /// The message about failed members whose connections open, and then carry nothing.
     pub(crate) stalled: Option<String>,
+    /// The message about a link that has long been too slow for the changes of a member.
+    pub(crate) slow_link: Option<String>,
     /// The message about the live nodes of this machine, if they name different zones.
     pub(crate) zones: Option<String>,
     /// The message about the nodes of this machine that share no memory with this node.
@@ -78,7 +80,8 @@ impl Problems {
     fn certain(&self) -> Vec<String> {
         let incidents = self.incidents.values().map(|(_, text)| text);
         let all = self.seeds.values().chain(incidents).chain(&self.data_dir);
-        all.chain(&self.stalled).chain(&self.zones).chain(&self.ring).cloned().collect()
+        let lasting = [&self.stalled, &self.slow_link, &self.zones, &self.ring];
+        all.chain(lasting.into_iter().flatten()).cloned().collect()
     }
 }
 

@@ -180,7 +180,9 @@ impl Store {
     pub(crate) fn close(&mut self, host: &Lock) -> Result<(), Error> {
         let mut end = || {
             self.save(host)?;
-            self.save_copies(host)?;
+            let mut records = self.copies.update_with_clock(&host.read(persist::stored_view)?);
+            self.unwritten_copies.append(&mut records);
+            self.write_copies()?;
             host.write(persist::end)?;
             self.save(host)?;
             self.sync()

@@ -59,6 +59,8 @@ pub(crate) struct Arrivals {
     /// The same two, without the pushes: the messages with changes outside of any round.
     pub(crate) has_round_message: bool,
     pub(crate) has_round_news: bool,
+    /// Whether either end has cut a round short.
+    pub(crate) is_cut: bool,
 }
 
 impl Arrivals {
@@ -66,8 +68,9 @@ impl Arrivals {
         let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
         self.has_message = true;
         self.has_news |= is_news;
-        self.has_round_message |= !is_push;
+        self.has_round_message |= !is_push || answer.is_cut();
         self.has_round_news |= !is_push && is_news;
+        self.is_cut |= answer.is_cut();
     }
 }
 
@@ -114,6 +117,11 @@ impl Delivery {
     /// state was read for the round.
     pub(crate) fn start_round(&mut self, start: Position) {
         self.current.get_or_insert(Round { start, ..Round::default() });
+    }
+
+    /// Forgets the round in progress, which has ended before it has offered everything.
+    pub(crate) fn on_cut(&mut self) {
+        self.current = None;
     }
 
     /// Records a message of a round, given this host's answer to it.

@@ -85,6 +85,14 @@ impl Connection {
         self.due
     }
 
+    /// The number of rounds that either end has cut short.
+    pub fn cut_rounds(&self) -> u64 {
+        match &self.end {
+            End::Initiator(stream) => stream.cut_rounds(),
+            End::Responder(exchange) => exchange.cut_rounds(),
+        }
+    }
+
     /// Whether a stream with [`Rounds::One`] has completed its round.
     pub fn is_finished(&self) -> bool {
         match &self.end {

@@ -131,7 +131,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 24] = [
+        let lenient: [(u64, bool, u8, Rule); 25] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -155,6 +155,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::FAILED, !is_push, 16, |it| it.id_list(32)),
             (tag::CHANNELS, !is_push, 16, |it| it.pick.bytes(2)),
             (tag::SKIPPED, !is_push, 16, |it| it.pick.bytes(2)),
+            (tag::BEHIND, is_push, 8, |it| varint(it.number(1, MAX_VARINT))),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -536,7 +537,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     fn features(&mut self) -> Vec<u8> {
-        vec![if self.chance(4) { self.pick.u8(..8) } else { 5 }]
+        vec![if self.chance(4) { self.pick.u8(..32) } else { 5 }]
     }
 
     fn push_flags(&mut self) -> Vec<u8> {

@@ -85,6 +85,7 @@ fn step(
         connection.send(host, &message, &frame);
         return false;
     }
+    let cut_rounds = connection.cut_rounds();
     let is_accepted = connection.send(host, &message, &prefixed(&frame));
     assert!(is_accepted || !is_in_turn || !is_usual, "the host has refused a message in turn");
     count(match (is_accepted, is_push) {
@@ -103,8 +104,8 @@ fn step(
             _ => {}
         }
     }
-    // The peer cannot follow the turns after a message that it has sent blindly.
-    is_accepted && (is_push || due.is_some())
+    // The peer cannot follow the turns after a message that it has sent blindly, or its own cut.
+    is_accepted && if is_push { connection.cut_rounds() == cut_rounds } else { due.is_some() }
 }
 
 /// Returns the frame for a message, which may be compressed, and is usually sealed if `has_secret`.

@@ -116,6 +116,7 @@ fn hosts_write_questions_receipts_and_doubts() {
 #[test]
 fn hosts_write_the_sections_of_relays() {
     assert_section("push", &pushed(|pusher| pusher.set_relay(Some(vec![16, 32]))));
+    assert_section("behind", &pushed(|pusher| _ = pusher.set_behind(300)));
     let sent = |fill: fn(&mut Notice)| {
         let mut notice = Notice::default();
         fill(&mut notice);
@@ -185,7 +186,8 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
 /// gossipers show those of `swept`, `call`, `stage`, `failed` and `channels`, and the tests of
-/// messages those of `ages`. The tests of `wait_seen` show that of `skipped`.
+/// messages those of `ages`. The tests of `wait_seen` show that of `skipped`, and those of pushes
+/// that of `behind`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);

@@ -50,6 +50,8 @@ pub(crate) enum Command {
         is_late: bool,
     },
     Round(LinkId, Urgency),
+    /// Find out whether pushes were lost on this connection, and fetch them.
+    Repair(LinkId),
     /// Give this peer the next write first.
     Prefer(ShortId),
     Ring(RingStep),

@@ -36,6 +36,7 @@ use crate::node::engine::links::Worth;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::receipts::Receipts;
 use crate::node::engine::rounds;
 use crate::node::engine::times::{LINGER, MOMENT, OCCASIONS, PROMPT, SLOW_RETRY, TICK};
 use crate::node::seeds::Seed;
@@ -62,6 +63,7 @@ pub(super) struct View<'a> {
     pub(super) layout: &'a Layout,
     pub(super) liveness: &'a Liveness,
     pub(super) identity: &'a Identity,
+    pub(super) receipts: &'a Receipts,
     /// Whether this starting node is receiving a large state from a peer.
     pub(super) is_downloading: bool,
 }
@@ -448,10 +450,12 @@ impl Discovery {
     /// Returns the next address to call. The engine must start that call before it asks again.
     pub(super) fn next_call(&mut self, view: View, cx: &Context) -> Option<SocketAddr> {
         self.next_at = None;
-        // Call nobody while the first state arrives, as another peer would send it again. Also wait
-        // while a new id of this node is not stored yet.
+        // Call nobody during a large transfer, as a round with another peer would repeat it. Also
+        // wait while a new id of this node is not stored yet.
+        let is_transferring =
+            view.is_downloading || view.receipts.is_relay_delivering(view.layout, cx);
         let must_wait =
-            rounds::focus(cx).is_some() || view.is_downloading || view.identity.is_renaming();
+            rounds::focus(cx).is_some() || is_transferring || view.identity.is_renaming();
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
             return None;
         }

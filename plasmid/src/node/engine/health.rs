@@ -6,7 +6,7 @@
 //! 2. A peer that owes one gets a ping on its newest idle connection, unless a *question* (a ping
 //!    or a round of gossip) is under way on another connection and is not late.
 //! 3. A connection is *late* while an answer takes clearly longer than the peer's recent ones, and
-//!    than this node's [own lag](local) explains.
+//!    than this node's [own lag](local) or a backlog of changes explains.
 //!
 //! Liveness reads the records to decide who is alive. The layout routes around late connections.
 
@@ -24,7 +24,9 @@ use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::links::Links;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::times::{Deadline, GIVE_UP, GUARD, IDLE, LATE, PROMPT, TICK};
+use crate::node::engine::times::{
+    BEHIND_BACKLOG, Deadline, GIVE_UP, GUARD, IDLE, LATE, PROMPT, TICK,
+};
 
 /// A wish for regular signs of life.
 #[derive(Clone, Copy, Debug)]
@@ -205,7 +207,10 @@ impl Health {
         }
         let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
-            let patience = self.patience(link.tag());
+            let mut patience = self.patience(link.tag());
+            if link.has_backlog() {
+                patience += BEHIND_BACKLOG;
+            }
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {
                 if link.can_ask()
                     && let Some(peer) = link.tag()
@@ -247,9 +252,11 @@ impl Health {
 /// Asks for a round and a ping on a connection.
 ///
 /// The round tells the peer if it is suspected of having failed. The ping gets through where large
-/// packets do not.
+/// packets do not. It is enough beside a backlog, which the round would send again.
 pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
-    out.push_back(Command::Round(link.id, Urgency::Now));
+    if link.short.is_none() || !link.has_backlog() {
+        out.push_back(Command::Round(link.id, Urgency::Now));
+    }
     if link.short.is_some() {
         out.push_back(Command::Ping(link.id));
     }

@@ -28,7 +28,7 @@ use plasmid_core::internal::{Control, Invitation, Notice};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
-use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
@@ -136,6 +136,10 @@ impl Layout {
         self.carriers.get(&peer).copied()
     }
 
+    pub(super) fn relay_link(&self) -> Option<LinkId> {
+        self.carrier(self.routes.relay?)
+    }
+
     /// The connections on the routes.
     fn routed(&self) -> impl Iterator<Item = LinkId> {
         self.routes.peers.iter().filter_map(|peer| self.carrier(*peer))
@@ -237,7 +241,7 @@ impl Layout {
         }
         self.choose_now();
         self.test(self.routes.relay, Duration::ZERO, cx);
-        let relay = self.routes.relay.and_then(|relay| cx.links.get(self.carrier(relay)?));
+        let relay = self.relay_link().and_then(|id| cx.links.get(id));
         if relay.is_some_and(|link| cx.health.is_late(link.id) && !link.ends.is_local()) {
             // Ping all peers at once, or the node would try one late peer after the other as relay.
             self.test(self.carriers.keys().copied(), GUARD, cx);
@@ -293,7 +297,7 @@ impl Layout {
             }
         }
         let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
-        cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
+        cx.out.extend(rounds.map(Command::Repair));
         let need = self.find_ring_need(&peers, cx);
         if let Some(step) = self.ring_steps.poll(need, cx.now) {
             cx.ask(Command::Ring(step));
@@ -308,7 +312,8 @@ impl Layout {
         all.sort_by_key(|link| (!cx.health.is_late(link.id), link.notice.is_some()));
         self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
         let is_broken = |id: LinkId| cx.links.get(id).is_none() || cx.health.is_late(id);
-        let replaced = before.into_iter().filter(|(peer, id)| self.carrier(*peer) != Some(*id));
+        let used = before.into_iter().filter(|(peer, _)| self.uses(*peer));
+        let replaced = used.filter(|(peer, id)| self.carrier(*peer) != Some(*id));
         replaced.filter(|(_, id)| is_broken(*id)).map(|(peer, _)| peer).collect()
     }
 

@@ -16,7 +16,7 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, Notice, Pusher, Source};
+use plasmid_core::internal::{Control, Notice, Pusher, Source, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -55,7 +55,7 @@ pub(super) enum LinkEvent {
         time: Duration,
     },
     /// A push has failed, and only a round can repair that.
-    NeedsRound(LinkId),
+    NeedsRound(LinkId, Weight),
     /// This node has sent peers away, because it accepts only so many.
     Full(usize),
     Changed(Arrival),
@@ -67,9 +67,10 @@ impl LinkEvent {
     /// Whether the event is plain traffic, which changes nothing about the connections.
     pub(super) const fn is_traffic(&self) -> bool {
         match self {
-            LinkEvent::Sign(_, sign) => {
-                !matches!(sign, Sign::Opened | Sign::Answered(_) | Sign::RoundDone { .. })
-            }
+            LinkEvent::Sign(_, sign) => !matches!(
+                sign,
+                Sign::Opened | Sign::Answered(_) | Sign::RoundDone { .. } | Sign::RoundCut
+            ),
             other => matches!(other, LinkEvent::Changed(_)),
         }
     }
@@ -287,6 +288,12 @@ impl Links {
     ) -> Result<(), Error> {
         let Links { host, all, events, .. } = self;
         let Some(link) = all.get_mut(&id) else { return Ok(()) };
+        if link.is_held(Hold::Download) {
+            if !link.put_aside(bytes) {
+                self.remove(id, CloseReason::Abandoned);
+            }
+            return Ok(());
+        }
         self.stats.bytes_in += bytes.len() as u64;
         let rounds = link.rounds();
         let is_first = link.peer().is_none();
@@ -431,16 +438,16 @@ impl Links {
         }
     }
 
-    pub(super) fn start_round(&mut self, id: LinkId, now: Duration) {
-        self.change(id, |link| link.start_round(now));
+    pub(super) fn start_round(&mut self, id: LinkId, weight: Weight, now: Duration) {
+        self.change(id, |link| link.start_round(weight, now));
         self.events.push_back(LinkEvent::Sign(id, Sign::Asked));
     }
 
     /// Asks the peer that has opened the connection to start a round.
-    pub(super) fn ask_for_round(&mut self, id: LinkId) {
+    pub(super) fn ask_for_round(&mut self, id: LinkId, weight: Weight) {
         self.change(id, |link| {
             if let Some(pusher) = link.endpoint.pusher_mut() {
-                pusher.ask_for_round();
+                pusher.need_round(weight);
             }
         });
     }
@@ -456,6 +463,20 @@ impl Links {
             && pusher.send(control)
         {
             self.due.push_back(id);
+        }
+    }
+
+    /// Tells all peers for how many seconds changes have been on their way to this node.
+    pub(super) fn tell_behind(&mut self, lag: u64) {
+        // A visitor relies on this node to pass its writes on, so its backlog is theirs too.
+        let has_more = self.iter().filter_map(|it| it.endpoint.pusher()).any(Pusher::has_more);
+        for link in self.all.values_mut() {
+            let seconds = if link.is_visitor && has_more { lag.max(1) } else { lag };
+            if let Some(pusher) = link.endpoint.pusher_mut()
+                && pusher.set_behind(seconds)
+            {
+                self.due.push_back(link.id);
+            }
         }
     }
 
@@ -480,8 +501,11 @@ impl Links {
         self.all.entry(id).and_modify(|link| link.hold(hold));
     }
 
-    pub(super) fn release(&mut self, id: LinkId, hold: Hold, now: Duration) {
-        self.change(id, |link| link.release(hold, now));
+    /// Lets a connection go on, and reads the bytes that have waited meanwhile.
+    pub(super) fn release(&mut self, id: LinkId, hold: Hold, now: Duration) -> Result<(), Error> {
+        let mut unread = Vec::new();
+        self.change(id, |link| unread = link.release(hold, now));
+        if unread.is_empty() { Ok(()) } else { self.on_received(id, &unread, now) }
     }
 
     /// Sends what waits on a connection, unless something holds it. `wants` says whether a peer
@@ -495,9 +519,10 @@ impl Links {
         let Some(link) = self.all.get_mut(&id).filter(|it| it.can_send()) else { return Ok(None) };
         let peer = link.short;
         let (bytes, has_more) = link.transmit(|it| peer.is_some_and(|to| wants(to, it)), now)?;
-        if link.is_outbound() && link.endpoint.pusher_mut().is_some_and(Pusher::take_need_for_round)
+        if link.is_outbound()
+            && let Some(weight) = link.endpoint.pusher_mut().and_then(Pusher::take_needed_round)
         {
-            self.events.push_back(LinkEvent::NeedsRound(id));
+            self.events.push_back(LinkEvent::NeedsRound(id, weight));
         }
         self.stats.bytes_out += bytes.len() as u64;
         if !bytes.is_empty() {

@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
+use crate::node::engine::freshness::Freshness;
 use crate::node::engine::io::{Action, Note, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
@@ -109,7 +110,13 @@ impl Problems {
         }
     }
 
-    pub(super) fn on_tick(&mut self, liveness: &Liveness, ring: Option<String>, cx: &Context) {
+    pub(super) fn on_tick(
+        &mut self,
+        liveness: &Liveness,
+        freshness: &Freshness,
+        ring: Option<String>,
+        cx: &Context,
+    ) {
         self.current.problems.expire(cx.now);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
         self.check_messages(cx.host, cx.roster);
@@ -127,6 +134,7 @@ impl Problems {
         };
         update("stalled", &mut current.problems.stalled, stalled);
         update("zone", &mut current.problems.zones, zones);
+        update("slow link", &mut current.problems.slow_link, freshness.problem());
         update("ring", &mut current.problems.ring, ring);
     }
 

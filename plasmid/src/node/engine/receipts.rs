@@ -6,6 +6,7 @@
 //!
 //! A node stores received keys with a delay. A *visitor* (a non-member, like the command line) has
 //! no disk, yet reports its write as done. So it asks for an answer only after the peer has stored.
+//! It leaves a large write to its relay, because each further peer would pass on another copy.
 
 mod asking;
 mod seeking;
@@ -23,7 +24,7 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::Plan;
-use crate::node::engine::times::{MOMENT, PROPAGATION};
+use crate::node::engine::times::{MOMENT, PROPAGATION, REPAIR_DELAY};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::{Peers, Quorum};
 use crate::receipts::{Position, Refused};
@@ -61,6 +62,14 @@ impl Receipts {
     /// Whether this node waits for a receipt on the connection.
     pub(super) fn is_asking(&self, link: LinkId) -> bool {
         self.asking.get(&link).is_some_and(Asking::is_busy)
+    }
+
+    /// Whether this is a visitor that has written a lot, and its relay may still be receiving that
+    /// or passing it on.
+    pub(super) fn is_relay_delivering(&self, layout: &Layout, cx: &Context) -> bool {
+        let Some(relay) = layout.relay_link().and_then(|id| cx.links.get(id)) else { return false };
+        let is_recent = relay.has_backlog() || cx.now < relay.bulk_at + REPAIR_DELAY;
+        self.is_courier && relay.has_pushed_bulk && is_recent
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -184,7 +193,7 @@ impl Receipts {
             self.next_at = cx.now + PROPAGATION;
             return Ok(());
         }
-        let mut plan = Plan::default();
+        let mut plan = Plan::new(self.is_relay_delivering(layout, cx));
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));

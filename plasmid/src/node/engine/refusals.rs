@@ -117,6 +117,15 @@ pub(super) fn explain_stalled(ids: &[&[u8]]) -> String {
     )
 }
 
+pub(super) fn explain_slow_link(peer: &[u8]) -> String {
+    format!(
+        "the link from '{}' is too slow for the changes, so this node falls behind: write less, or \
+         use a faster link. If several machines are behind that link, give them a zone of their \
+         own, so that each change crosses it once",
+        peer.escape_ascii()
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,11 +1,8 @@
 //! Decides when this node starts rounds, and on which of the connections that it has opened. A
 //! *round* compares two nodes' states and repairs them. A *push* sends new changes between rounds.
 //!
-//! A node starts one round a tick, and further ones when asked. A token bucket limits their rate.
-//!
-//! In a flood of changes, a round mostly finds those whose pushes are on their way, and sends them
-//! again. That slows the pushes down, so the next round finds even more. Most periodic rounds are
-//! then skipped.
+//! A node starts one [light](super::repairs) round a tick, and further ones when asked. A token
+//! bucket limits their rate.
 //!
 //! First rounds with several members would each bring the whole state. So a new node is *focused*
 //! on its first connection. Each connection that stays silent allows one more. A member's focus
@@ -16,12 +13,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::internal::Weight;
 
-use crate::error::Error;
 use crate::node::engine::context::{Context, Urgency};
 use crate::node::engine::io::LinkId;
 use crate::node::engine::links::link::Link;
-use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{PROMPT, TICK};
 
 /// The bucket sustains this many rounds in a tick, and holds half as many.
@@ -31,22 +27,20 @@ const ROUNDS_PER_TICK: u32 = 50;
 /// this many rounds on each local connection need no token.
 const ENTRY_ROUNDS: u64 = 12;
 
-/// More changes than this between two periodic rounds are a flood. The compact summary of the state
-/// that a round sends can reveal about as many differences.
-const FLOOD_CHANGES: u64 = 2_500;
-
-/// The least and the most periodic rounds in a row that a flood skips. A round may then have to
-/// list every key, so each `KEYS_PER_SKIP` keys add one skip.
-const SKIPS: (usize, usize) = (9, 59);
-const KEYS_PER_SKIP: usize = 1_000;
-
 /// Each periodic round lets this many later ones start early, in place of a ping. The number is
 /// small, because the remaining periodic rounds must still reach every connection.
 const LENT_ROUNDS: u32 = 2;
 
+/// A round that some part has asked for.
+#[derive(Clone, Copy, Debug)]
+struct Wanted {
+    urgency: Urgency,
+    weight: Weight,
+}
+
 #[derive(Debug)]
 pub(super) struct Rounds {
-    wanted: BTreeMap<LinkId, Urgency>,
+    wanted: BTreeMap<LinkId, Wanted>,
     /// The connections that carry no pushes, and want no round yet.
     pushless: Vec<LinkId>,
     /// The time at which the bucket will be full again.
@@ -54,10 +48,6 @@ pub(super) struct Rounds {
     periodic_at: Duration,
     /// The number of periodic rounds that can start early.
     lendable: u32,
-    /// The host's count of changes at the last round or skip, and the skips since the last round.
-    flood: (u64, usize),
-    /// The time of the last complete round with a member.
-    synced_at: Duration,
     next_at: Duration,
     rng: Rng,
 }
@@ -70,8 +60,6 @@ impl Rounds {
             full_at: Duration::ZERO,
             periodic_at: Duration::ZERO,
             lendable: 0,
-            flood: (0, 0),
-            synced_at: Duration::ZERO,
             next_at: Duration::ZERO,
             rng,
         }
@@ -82,32 +70,26 @@ impl Rounds {
         self.lendable > 0
     }
 
-    /// The time since the last complete round. A node that knows no member is never behind.
-    pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
-        if roster.members().is_empty() {
-            Duration::ZERO
-        } else {
-            now.saturating_sub(self.synced_at)
-        }
-    }
-
     pub(super) const fn next_at(&self) -> Duration {
         self.next_at
     }
 
     /// Schedules a round on a connection that this node has opened.
-    pub(super) fn request(&mut self, link: LinkId, urgency: Urgency) {
-        if self.wanted.get(&link) < Some(&urgency) {
-            self.wanted.insert(link, urgency);
+    pub(super) fn request(&mut self, link: LinkId, urgency: Urgency, weight: Weight) {
+        let before = self.wanted.get(&link).copied();
+        if before.is_none_or(|before| before.urgency < urgency) {
             self.next_at = Duration::ZERO;
         }
+        let wanted = self.wanted.entry(link).or_insert(Wanted { urgency, weight });
+        wanted.urgency = wanted.urgency.max(urgency);
+        wanted.weight = wanted.weight.max(weight);
     }
 
     /// Schedules a round for which the peer has asked, or which a lost push makes necessary.
-    pub(super) fn on_needed(&mut self, id: LinkId, cx: &Context) {
+    pub(super) fn on_needed(&mut self, id: LinkId, weight: Weight, cx: &Context) {
         let is_new_sibling = |link: &Link| link.ends.is_local() && link.rounds() < ENTRY_ROUNDS;
         let is_urgent = cx.links.get(id).is_some_and(is_new_sibling);
-        self.request(id, if is_urgent { Urgency::Now } else { Urgency::Paced });
+        self.request(id, if is_urgent { Urgency::Now } else { Urgency::Paced }, weight);
     }
 
     /// Whether a change would start a round.
@@ -119,36 +101,32 @@ impl Rounds {
     #[inline]
     pub(super) fn on_change(&mut self) {
         while let Some(link) = self.pushless.pop() {
-            self.request(link, Urgency::Paced);
+            self.request(link, Urgency::Paced, Weight::Full);
         }
     }
 
-    pub(super) fn on_round_done(&mut self, link: &Link, now: Duration) {
-        if link.member().is_some() {
-            self.synced_at = now;
-        }
-    }
-
-    /// Returns the connection for the next round. The engine starts it before it asks again.
-    pub(super) fn next_round(&mut self, cx: &Context) -> Result<Option<LinkId>, Error> {
+    /// Returns the next round, with its connection. The engine starts it before it asks again.
+    pub(super) fn next_round(&mut self, cx: &Context) -> Option<(LinkId, Weight)> {
         let focus = focus(cx);
         self.wanted.retain(|id, _| cx.links.get(*id).is_some());
-        let all = cx.links.outbound().map(|link| (self.wanted.get(&link.id).copied(), link));
+        let urgency_of = |link: &Link| self.wanted.get(&link.id).map(|wanted| wanted.urgency);
+        let all = cx.links.outbound().map(|link| (urgency_of(link), link));
         let is_allowed = |link: &Link| focus.is_none() || link.round_at().is_some();
         let idle = all.filter(|(_, link)| !link.is_in_round() && is_allowed(link));
         let next = idle.min_by_key(|(urgency, link)| (Reverse(*urgency), link.round_at()));
         if let Some((urgency, link)) = next
             && self.due_at(urgency) <= cx.now
-            && self.charge(urgency, link, cx)?
         {
-            self.wanted.remove(&link.id);
-            return Ok(Some(link.id));
+            self.charge(urgency, cx.now);
+            let weight = self.wanted.remove(&link.id).map_or(Weight::Light, |it| it.weight);
+            // Without pushes, nothing can be on its way.
+            return Some((link.id, if link.short.is_some() { weight } else { Weight::Full }));
         }
         let due_at = next.map(|(urgency, _)| self.due_at(urgency));
         self.next_at = due_at.into_iter().chain(focus).min().unwrap_or(Duration::MAX);
         let pushless = cx.links.outbound().filter(|link| link.short.is_none()).map(|link| link.id);
         self.pushless = pushless.filter(|id| !self.wanted.contains_key(id)).collect();
-        Ok(None)
+        None
     }
 
     /// The time of a round. Without an `urgency`, it is the periodic one.
@@ -161,35 +139,21 @@ impl Rounds {
         }
     }
 
-    /// Accounts for a round that is due. Returns `false` if it is skipped.
-    fn charge(
-        &mut self,
-        urgency: Option<Urgency>,
-        link: &Link,
-        cx: &Context,
-    ) -> Result<bool, Error> {
+    /// Accounts for a round that starts.
+    fn charge(&mut self, urgency: Option<Urgency>, now: Duration) {
         if urgency == Some(Urgency::Early) {
-            (self.lendable, self.periodic_at) =
-                (self.lendable.saturating_sub(1), self.periodic_at + TICK);
+            self.lendable = self.lendable.saturating_sub(1);
+            self.periodic_at += TICK;
         }
         if urgency > Some(Urgency::Paced) {
-            return Ok(true);
+            return;
         }
-        let (changes, keys) =
-            cx.host.read(|host| (host.change_count(), host.view().held_count()))?;
-        let is_flood = changes - self.flood.0 > FLOOD_CHANGES;
-        let can_skip = self.flood.1 < SKIPS.1.min(SKIPS.0 + keys / KEYS_PER_SKIP);
-        let is_skipped = is_flood && can_skip && link.short.is_some() && urgency.is_none();
-        self.flood = (changes, if is_skipped { self.flood.1 + 1 } else { 0 });
-        self.full_at = self.full_at.max(cx.now) + TICK / ROUNDS_PER_TICK;
-        if is_flood {
-            self.lendable = 0;
-        } else if self.periodic_at <= cx.now {
+        self.full_at = self.full_at.max(now) + TICK / ROUNDS_PER_TICK;
+        if self.periodic_at <= now {
             self.lendable = (self.lendable + LENT_ROUNDS).min(2 * LENT_ROUNDS);
         }
         // Add jitter, so that nodes that start together do not stay in lockstep.
-        self.periodic_at = cx.now + TICK.mul_f64(0.75 + self.rng.f64() / 2.0);
-        Ok(!is_skipped)
+        self.periodic_at = now + TICK.mul_f64(0.75 + self.rng.f64() / 2.0);
     }
 }
 

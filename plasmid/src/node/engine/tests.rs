@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::internal::Weight;
 
 use super::context::{Command, Context, Urgency};
 use super::health::Health;
@@ -60,8 +61,8 @@ impl Bed {
 
     fn start_rounds(&mut self, rounds: &mut Rounds, now: Duration) -> Vec<LinkId> {
         let next = || {
-            let id = rounds.next_round(&self.at(now)).expect("a host")?;
-            self.links.start_round(id, now);
+            let (id, weight) = rounds.next_round(&self.at(now))?;
+            self.links.start_round(id, weight, now);
             Some(id)
         };
         std::iter::from_fn(next).collect()
@@ -71,7 +72,7 @@ impl Bed {
 #[test]
 fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
     let (mut bed, mut rounds) = (Bed::new(2), Rounds::new(Rng::with_seed(1)));
-    [1, 2].into_iter().for_each(|id| rounds.request(id, Urgency::Paced));
+    [1, 2].into_iter().for_each(|id| rounds.request(id, Urgency::Paced, Weight::Full));
     assert_eq!(bed.start_rounds(&mut rounds, PROMPT / 2), [1]);
     assert_eq!(rounds.next_at(), PROMPT);
     assert_eq!(bed.start_rounds(&mut rounds, PROMPT), [2]);
@@ -81,13 +82,13 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 fn a_node_starts_at_most_fifty_rounds_a_second() {
     let mut bed = Bed::new(200);
     let mut rounds = Rounds::new(Rng::with_seed(1));
-    (1..=200).for_each(|id| rounds.request(id, Urgency::Paced));
+    (1..=200).for_each(|id| rounds.request(id, Urgency::Paced, Weight::Full));
     let mut started = [0; 3];
     for now in (0..3_000).map(Duration::from_millis) {
-        while let Some(id) =
-            rounds.next_round(&Context { has_met_peer: true, ..bed.at(now) }).expect("a host")
+        while let Some((id, weight)) =
+            rounds.next_round(&Context { has_met_peer: true, ..bed.at(now) })
         {
-            bed.links.start_round(id, now);
+            bed.links.start_round(id, weight, now);
             started[now.as_secs() as usize] += 1;
         }
     }
@@ -99,7 +100,7 @@ fn a_node_starts_at_most_fifty_rounds_a_second() {
 fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
         let (Bed { mut links, mut health, roster, .. }, now) = (Bed::new(1), 3 * PROMPT);
-        links.start_round(1, Duration::ZERO);
+        links.start_round(1, Weight::Full, Duration::ZERO);
         health.on_tick(true, &roster, &links, now);
         health.on_wake(now - lag, Now { uptime: now, wall: now });
         health.poll(std::iter::empty(), false, &links, now);

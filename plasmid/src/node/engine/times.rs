@@ -58,10 +58,34 @@ pub(super) const LINGER: Duration = scale(TICK, 3, 1);
 /// The called end closes a connection without a round or a ping for this long.
 pub(super) const IDLE: Duration = scale(TICK, 300, 1);
 
+// Backlogs and repairs.
+
+/// The shortest interval between two medium rounds that follow light ones. In a flood of changes,
+/// every light round is cut.
+pub(super) const REPAIR_INTERVAL: Duration = scale(TICK, 10, 1);
+
+/// A repair waits this long after a round was cut, and after a backlog. By then, both ends know of
+/// a new backlog, and the end of an old one has left the sockets.
+pub(super) const REPAIR_DELAY: Duration = scale(TICK, 2, 1);
+
+/// The longest time for which a repair waits for a backlog.
+pub(super) const MAX_REPAIR_DELAY: Duration = scale(TICK, 300, 1);
+
+/// A transfer counts as a backlog once it has lasted this long. Its receiver then tells its peers,
+/// before the queue makes an answer [`LATE`].
+pub(super) const QUEUED: Duration = scale(LATE, 2, 3);
+
+/// A link is too slow if its backlog has lasted this long.
+pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
+
 // Health.
 
 /// An answer is late after this long, beyond the usual delays of both ends.
 pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
+
+/// The further time for an answer, if it may wait behind a backlog. The receiver of a backlog shows
+/// that it is alive once a tick.
+pub(super) const BEHIND_BACKLOG: Duration = scale(TICK, 2, 1);
 
 /// One node pings each relay at this interval, and warns the relay's other users if it is late.
 pub(super) const GUARD: Duration = scale(LATE, 2, 1);

@@ -20,9 +20,6 @@ use crate::sys::fake_disk::FakeDisk;
 /// The start of every value that a simulated program writes. The time of the write follows.
 const MARKER: &[u8] = b"written at ";
 
-/// The bytes in one packet.
-const PACKET: usize = 1_000;
-
 /// The time in which a driver reads from all sockets that are ready.
 const TURN: Duration = Duration::from_micros(50);
 
@@ -287,8 +284,9 @@ impl Cluster {
                 let bytes = if self.network.drops_pushes { without_pushes(&bytes) } else { bytes };
                 let Some(&Some(socket)) = self.process(at).sockets.get(&id) else { return };
                 self.observe(at, socket, &bytes);
-                // On a slow link, a long message arrives bit by bit.
-                let parts = bytes.chunks((self.network.bandwidth as usize / 8).max(PACKET));
+                let Some(to) = self.receiver(socket) else { return };
+                let [from, to] = [at, to].map(|at| self.nodes[at].machine);
+                let parts = bytes.chunks(self.network.packet_len(from, to));
                 let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
                 if sent.last() == Some(true) {
                     self.handle(at, Event::Blocked(id));

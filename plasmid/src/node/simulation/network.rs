@@ -6,11 +6,16 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
+use crate::node::simulation::bottleneck::Bottleneck;
+
 /// The maximum number of partitions.
 pub(super) const PARTITIONS: usize = 3;
 
 /// The address of every machine behind NAT, in its own private network.
 const PRIVATE_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 168, 0, 2));
+
+/// The least number of bytes in which a long message arrives.
+const PACKET: usize = 1_000;
 
 /// The largest packet that passes a black hole.
 pub(super) const MTU: usize = 1_300;
@@ -71,6 +76,8 @@ pub(super) struct Network {
     pub(super) bandwidth: u32,
     /// Likewise within one machine.
     pub(super) local_bandwidth: u32,
+    /// The link into each zone, if the links between zones are slow.
+    pub(super) bottlenecks: Vec<Bottleneck>,
     /// The time that a DNS lookup takes.
     pub(super) lookup_time: Duration,
     /// The machines that DNS lists as seeds, or `None` for the first nodes of the cluster.
@@ -153,6 +160,18 @@ impl Network {
 
     pub(super) const fn bandwidth(&self, from: usize, to: usize) -> u32 {
         if from == to { self.local_bandwidth } else { self.bandwidth }
+    }
+
+    /// The slow link that the packets from one machine to another cross, if any.
+    pub(super) fn bottleneck(&mut self, from: usize, to: usize) -> Option<&mut Bottleneck> {
+        let zone = self.machines[to].zone;
+        if self.machines[from].zone == zone { None } else { self.bottlenecks.get_mut(zone) }
+    }
+
+    /// The size of the parts in which a long message arrives.
+    pub(super) fn packet_len(&mut self, from: usize, to: usize) -> usize {
+        let usual = PACKET.max(self.bandwidth as usize / 8);
+        self.bottleneck(from, to).map_or(usual, |link| link.packet_len())
     }
 
     pub(super) fn latency(&self, from: usize, to: usize) -> Duration {

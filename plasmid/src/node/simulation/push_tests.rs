@@ -142,17 +142,11 @@ fn flood(cluster: &mut Cluster, seconds: u32) {
 }
 
 #[test]
-fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
+fn a_flood_keeps_the_connections_open() {
     let mut cluster = new_cluster(3, |_| {});
-    let before = cluster.rounds();
     cluster.advance(80 * SECOND);
-    let idle = cluster.rounds() - before;
     let connections = Vec::from_iter(cluster.connections.keys().copied());
-
-    let before = cluster.rounds();
     flood(&mut cluster, 80);
-    let flooded = cluster.rounds() - before;
-    assert!((idle / 15..idle / 6).contains(&flooded), "{flooded} rounds, and {idle} when idle");
     assert_eq!(Vec::from_iter(cluster.connections.keys().copied()), connections);
     assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);
     cluster.converge(SECOND);

@@ -34,6 +34,8 @@ pub(super) struct Side {
     ip: IpAddr,
     /// The undelivered segments, each with its earliest time of arrival.
     segments: VecDeque<(Duration, Segment)>,
+    /// Whether the oldest segment has crossed the slow link on its way.
+    has_crossed: bool,
     is_blocked: bool,
     backoff: Duration,
     /// The time of the last delivery in either direction.
@@ -110,6 +112,7 @@ impl Cluster {
             ends,
             ip: self.network.machines[self.nodes[at].machine].ip,
             segments: VecDeque::new(),
+            has_crossed: false,
             is_blocked: false,
             backoff: RETRANSMIT_TIMEOUT,
             used_at: self.now,
@@ -128,7 +131,10 @@ impl Cluster {
         let [from, to] = connection.each_ref().map(|side| self.nodes[side.at].machine);
         let side = &mut connection[socket.1];
         let len = segment.len() as u32;
-        let earliest = self.now + self.network.latency(from, to);
+        let mut earliest = self.now + self.network.latency(from, to);
+        if let Some(link) = self.network.bottleneck(from, to) {
+            earliest += link.enqueue(segment.len(), self.now);
+        }
         let start = side.segments.back().map_or(earliest, |(last, _)| earliest.max(*last));
         let arrival = start + Duration::from_secs(1) * len / self.network.bandwidth(from, to);
         let is_first = side.segments.is_empty();
@@ -183,6 +189,13 @@ impl Cluster {
         self.connections.iter().filter(|(_, it)| crosses(it)).map(|(number, _)| *number).collect()
     }
 
+    /// The connections between machines of different zones.
+    pub(super) fn between_zones(&self) -> Vec<u64> {
+        let zone = |side: &Side| self.network.machines[self.nodes[side.at].machine].zone;
+        let crossing = self.connections.iter().filter(|(_, [a, b])| zone(a) != zone(b));
+        crossing.map(|(number, _)| *number).collect()
+    }
+
     /// Lets the firewall of a machine forget all its connections.
     pub(super) fn forget_connections(&mut self, machine: usize) {
         for number in self.crossing(machine) {
@@ -215,11 +228,19 @@ impl Cluster {
         if self.network.rejects(source, target) {
             return self.reset(socket);
         }
+        let len = sender.segments.front().map_or(0, |(_, segment)| segment.len());
+        if let Some(link) = self.network.bottleneck(source, target)
+            && !sender.has_crossed
+        {
+            sender.has_crossed = true;
+            let time = link.carry(len, self.now);
+            self.schedule(time, from, Happening::Deliver(socket));
+            return None;
+        }
         // The probes of the operating system keep a connection from being idle for longer.
         let idle = KEEP_ALIVE.min(self.now - sender.used_at);
         sender.is_forgotten |= source != target && idle > self.network.idle_limit;
         receiver.is_forgotten = sender.is_forgotten;
-        let len = sender.segments.front().map_or(0, |(_, segment)| segment.len());
         let is_lost = has_moved
             || sender.is_forgotten
             || self.network.is_too_large(source, target, len)
@@ -243,6 +264,7 @@ impl Cluster {
         }
 
         sender.backoff = RETRANSMIT_TIMEOUT;
+        sender.has_crossed = false;
         let (_, segment) = sender.segments.pop_front()?;
         let next = sender.segments.front().map(|(arrival, _)| arrival.saturating_sub(self.now));
         let unblocked = if sender.is_blocked && !sender.is_full() { sender.id } else { None };

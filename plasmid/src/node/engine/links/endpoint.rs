@@ -51,6 +51,14 @@ impl Endpoint {
         }
     }
 
+    /// The number of rounds that were cut short.
+    pub(super) const fn cut_rounds(&self) -> u64 {
+        match self {
+            Endpoint::Initiator(stream) => stream.stream.cut_rounds(),
+            Endpoint::Responder(exchange) => exchange.exchange.cut_rounds(),
+        }
+    }
+
     pub(super) const fn pusher(&self) -> Option<&Pusher> {
         match self {
             Endpoint::Initiator(stream) => stream.stream.pusher_ref(),

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, Notice, Pusher, Source};
+use plasmid_core::internal::{Backlog, Control, Notice, Pusher, Source, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -12,7 +12,7 @@ use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
-use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, TICK};
+use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -23,6 +23,9 @@ const MIN_SPEED: usize = 4_000;
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
 
+/// So many bytes are more than the usual traffic.
+const BULK_BYTES: usize = MESSAGE_BYTES / 4;
+
 /// A reason for which a connection sends nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hold {
@@ -32,7 +35,8 @@ pub(crate) enum Hold {
     Id,
     /// The answer would confirm a write that is not stored yet.
     Store,
-    /// The answer would ask for the large state that another connection already brings.
+    /// The answer would ask for the large state that another connection already brings. So the
+    /// connection is not even read.
     Download,
 }
 
@@ -77,6 +81,10 @@ pub(crate) enum Sign {
     RoundDone {
         is_first: bool,
     },
+    /// A round has ended early, because it has found more differences than its weight allows.
+    RoundCut,
+    /// Bytes have arrived from a peer that has had more to send for this long.
+    Backlog(Duration),
     /// The peer's first message has arrived, so its id is now known.
     Introduced,
     /// A control message has arrived while the host was at this position.
@@ -102,6 +110,8 @@ pub(crate) struct Link {
     /// What the peer has last said about who forwards its pushes, and about its shared memory.
     pub(crate) notice: Option<Notice>,
     holds: [bool; 4],
+    /// The bytes that have arrived during a download.
+    unread: Vec<u8>,
     pub(crate) opened_at: Duration,
     /// The time at which the connection times out unless data arrives.
     deadline: Duration,
@@ -110,15 +120,23 @@ pub(crate) struct Link {
     pub(crate) is_waiting: bool,
     /// The time of the last round that this node has started, and the number of those rounds.
     started: (Duration, u64),
+    /// The weight of that round.
+    pub(crate) weight: Weight,
     /// The time and the size of this node's last message of a round, until it has an answer.
     message_at: Duration,
     message_len: usize,
-    /// The time of this node's last bytes, and the number that have arrived since.
-    sent: (Duration, usize),
+    /// The number of bytes that have arrived since this node has last sent any.
+    bytes_since_send: usize,
+    /// The last time at which this node has shown life without being asked.
+    shown_at: Duration,
     /// The times of the first byte and of the last one.
     pub(crate) received: Option<(Duration, Duration)>,
     /// The last time at which a long message was under way.
     pub(crate) bulk_at: Duration,
+    /// Whether this node has sent a long push.
+    pub(crate) has_pushed_bulk: bool,
+    /// The time since which the peer has had more to send than has arrived.
+    queued_since: Option<Duration>,
 }
 
 impl Link {
@@ -139,16 +157,21 @@ impl Link {
             is_proven: false,
             notice: None,
             holds: [false; 4],
+            unread: Vec::new(),
             opened_at: now,
             deadline: now.saturating_add(GIVE_UP),
             asked_at: now,
             is_waiting: false,
             started: (Duration::ZERO, 0),
+            weight: Weight::Full,
             message_at: now,
             message_len: 0,
-            sent: (Duration::ZERO, 0),
+            bytes_since_send: 0,
+            shown_at: Duration::ZERO,
             received: None,
             bulk_at: Duration::ZERO,
+            has_pushed_bulk: false,
+            queued_since: None,
         }
     }
 
@@ -191,7 +214,20 @@ impl Link {
     }
 
     pub(crate) const fn is_in_round(&self) -> bool {
-        self.started.1 > self.rounds()
+        self.started.1 > self.ended_rounds()
+    }
+
+    const fn ended_rounds(&self) -> u64 {
+        self.rounds() + self.endpoint.cut_rounds()
+    }
+
+    /// Whether changes wait for this connection, or are on their way to either end on any other.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.endpoint.pusher().is_some_and(Pusher::has_backlog)
+    }
+
+    pub(crate) fn peer_backlog(&self) -> Backlog {
+        self.endpoint.pusher().map(Pusher::peer_backlog).unwrap_or_default()
     }
 
     /// Whether this node can make the peer send something, and so would notice its silence.
@@ -248,17 +284,27 @@ impl Link {
         self.holds[hold as usize] = true;
     }
 
-    pub(super) fn release(&mut self, hold: Hold, now: Duration) {
+    /// Keeps received bytes for later. Returns `false` if they exceed a peer's first message.
+    pub(super) fn put_aside(&mut self, bytes: &[u8]) -> bool {
+        self.unread.extend_from_slice(bytes);
+        self.unread.len() <= 2 * MESSAGE_BYTES
+    }
+
+    /// Returns the bytes that were put aside.
+    pub(super) fn release(&mut self, hold: Hold, now: Duration) -> Vec<u8> {
         self.holds[hold as usize] = false;
         // Restart the timeouts: this node has caused the delay, or the peer reads and is only slow.
         self.deadline = self.deadline.max(now + GIVE_UP);
         self.asked_at = now;
+        std::mem::take(&mut self.unread)
     }
 
-    pub(super) fn start_round(&mut self, now: Duration) {
-        if let Endpoint::Initiator(stream) = &mut self.endpoint {
-            stream.gossip();
-            (self.started, self.deadline) = ((now, self.rounds() + 1), now + GIVE_UP);
+    pub(super) fn start_round(&mut self, weight: Weight, now: Duration) {
+        if let Endpoint::Initiator(initiator) = &mut self.endpoint {
+            initiator.stream.request_round(weight);
+            self.started = (now, self.ended_rounds() + 1);
+            self.weight = weight;
+            self.deadline = now + GIVE_UP;
             self.ask(now);
         }
     }
@@ -290,9 +336,9 @@ impl Link {
             pusher.set_backlog_bytes(backlog_bytes);
         }
         let (arrivals, result) = self.endpoint.receive(bytes);
-        self.sent.1 += bytes.len();
+        self.bytes_since_send += bytes.len();
         self.received = Some((self.received.map_or(now, |(first, _)| first), now));
-        if !arrivals.has_message || bytes.len() >= MESSAGE_BYTES / 4 {
+        if !arrivals.has_message || bytes.len() >= BULK_BYTES {
             self.bulk_at = now;
         }
         let generation = self.delivery().peer_generation;
@@ -362,7 +408,7 @@ impl Link {
 
         // A push is no answer, because pushes also arrive if only one direction works. A long
         // transfer does count, because the answer may be queued behind it.
-        let is_busy = !arrivals.has_message || self.sent.1 > MIN_SPEED;
+        let is_busy = !arrivals.has_message || self.bytes_since_send > MIN_SPEED;
         let has_replied = has_answer || is_busy;
         if (has_replied || arrivals.has_round_message) && std::mem::take(&mut self.is_waiting) {
             tell(Sign::Answered(now.saturating_sub(self.asked_at)));
@@ -376,21 +422,31 @@ impl Link {
             tell(Sign::Pinged);
         }
         // The peer's pings may be queued behind its long message, so answer without being asked.
-        let shows_life = is_busy && self.sent.0 + TICK <= now;
+        let shows_life = is_busy && self.shown_at + TICK <= now;
         if shows_life && let Some(pusher) = self.endpoint.pusher_mut() {
             pusher.show_life();
+            self.shown_at = now;
+        }
+
+        let queued_since = *self.queued_since.get_or_insert(now);
+        if queued_since + QUEUED <= now {
+            tell(Sign::Backlog(now - queued_since));
+        }
+        if arrivals.has_message && !self.peer_backlog().has_more {
+            self.queued_since = None;
         }
 
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
-        let is_long = age >= PROMPT || self.sent.1 > MESSAGE_BYTES / 2;
+        let is_long = age >= PROMPT || self.bytes_since_send > MESSAGE_BYTES / 2;
         if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
             tell(Sign::Download);
         }
         let is_done = self.rounds() > rounds;
-        if self.is_outbound() && is_done {
+        let has_ended = is_done || arrivals.is_cut;
+        if self.is_outbound() && has_ended {
             self.deadline = Duration::MAX;
-        } else if !self.is_outbound() && (is_done || is_pinged && self.rounds() > 0) {
+        } else if !self.is_outbound() && (has_ended || is_pinged && self.rounds() > 0) {
             self.deadline = now + IDLE;
         }
         if is_done && is_agreed && self.short.is_none() {
@@ -399,6 +455,9 @@ impl Link {
         }
         if is_done {
             tell(Sign::RoundDone { is_first: rounds == 0 });
+        }
+        if arrivals.is_cut {
+            tell(Sign::RoundCut);
         }
         arrivals.has_round_message || is_pinged || needs_round || shows_life
     }
@@ -413,14 +472,15 @@ impl Link {
         let round = self.endpoint.transmit()?;
         let has_more = self.endpoint.push(wants)?;
         let mut bytes = self.endpoint.transmit()?;
+        self.has_pushed_bulk |= bytes.len() >= BULK_BYTES;
         if !round.is_empty() {
             (self.message_at, self.message_len) = (now, round.len());
             bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };
         }
         if !bytes.is_empty() {
-            self.sent = (now, 0);
+            self.bytes_since_send = 0;
         }
-        if bytes.len() >= MESSAGE_BYTES / 4 {
+        if bytes.len() >= BULK_BYTES {
             self.bulk_at = now;
         }
         Ok((bytes, has_more))

@@ -26,8 +26,9 @@ use crate::receipts::quorum::Peers;
 use crate::receipts::{Receipts, stays};
 
 /// The current needs of the waits.
-#[derive(Default)]
 pub(super) struct Plan {
+    /// Whether to ask only the peers that get this node's pushes anyway.
+    keeps_to_routes: bool,
     pub(super) wishes: BTreeMap<LinkId, Wish>,
     /// The members to connect to, and to stay connected to.
     pub(super) wanted: BTreeSet<Vec<u8>>,
@@ -51,6 +52,10 @@ enum Origin<'a> {
 }
 
 impl Plan {
+    pub(super) const fn new(keeps_to_routes: bool) -> Self {
+        Plan { keeps_to_routes, wishes: BTreeMap::new(), wanted: BTreeSet::new() }
+    }
+
     /// Plans the requests for a wait that began `age` ago. Returns whether its goal is still unmet.
     pub(super) fn add(
         &mut self,
@@ -61,12 +66,14 @@ impl Plan {
         let is_route = |it: &Link| it.short.is_none_or(|peer| layout.carrier(peer) == Some(it.id));
         let links =
             cx.links.iter().filter(|it| it.can_ask() && it.delivery().sends && is_route(it));
+        let has_push = |link: &Link| link.short.is_some_and(|it| layout.routes().is_target(it));
+        let keeps_to_routes = self.keeps_to_routes;
+        let links = links.filter(|link| !keeps_to_routes || has_push(link));
         let links = links.filter_map(|link| Some((link, link.member()?)));
         // Prefer peers already asked for this goal. Peers that owe an older answer come last.
         let order = |(link, _): &(&Link, _)| {
-            let has_push = link.short.is_some_and(|it| layout.routes().is_target(it));
             let asked = asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
-            (asked.0 < goal.ticket, asked.1, !has_push)
+            (asked.0 < goal.ticket, asked.1, !has_push(link))
         };
         cx.host.query(|host, receipts| {
             let confirmations = goal.confirmations(host, receipts);

@@ -1,0 +1,84 @@
+//! Estimates how old this node's state may be, and notices the links that are too slow.
+//!
+//! A *backlog* consists of changes that wait for a connection: the peer says that it has more, or a
+//! long message arrives bit by bit. A node's *lag* is the age of the oldest backlog for it, or else
+//! the lag of its *relay*, the peer that forwards the changes of others to it.
+
+use std::mem::take;
+use std::time::Duration;
+
+use crate::node::engine::context::Context;
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::roster::Roster;
+use crate::node::engine::refusals;
+use crate::node::engine::times::TOO_SLOW;
+
+#[derive(Debug, Default)]
+pub(super) struct Freshness {
+    /// The last time at which a member has compared its state with this node's, or brought changes.
+    contact_at: Duration,
+    /// The oldest backlog that has arrived in this tick, and in the one before.
+    current: Oldest,
+    previous: Oldest,
+    /// The lag that the relay has told, in seconds.
+    inherited: u64,
+}
+
+#[derive(Debug, Default)]
+struct Oldest {
+    age: Duration,
+    sender: Vec<u8>,
+}
+
+impl Freshness {
+    /// How old this node's state may be. A node that knows no member is never behind.
+    pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
+        if roster.members().is_empty() {
+            return Duration::ZERO;
+        }
+        self.lag().max(now.saturating_sub(self.contact_at))
+    }
+
+    /// The lag in whole seconds. It is 0 only without a backlog.
+    pub(super) fn lag_seconds(&self) -> u64 {
+        self.lag().as_secs_f64().ceil() as u64
+    }
+
+    fn lag(&self) -> Duration {
+        self.current.age.max(self.previous.age).max(Duration::from_secs(self.inherited))
+    }
+
+    /// Explains the problem, if the changes of a peer have waited for their link for too long.
+    pub(super) fn problem(&self) -> Option<String> {
+        (self.previous.age >= TOO_SLOW).then(|| refusals::explain_slow_link(&self.previous.sender))
+    }
+
+    /// Records that a round has ended on `link`, or that changes have arrived on it.
+    pub(super) fn on_contact(&mut self, link: &Link, now: Duration) {
+        if link.member().is_some() {
+            self.contact_at = now;
+        }
+    }
+
+    /// Records that bytes of a backlog with this `age` have arrived. Returns whether the node had
+    /// no lag before.
+    pub(super) fn on_backlog(&mut self, link: &Link, age: Duration) -> bool {
+        let is_new = self.lag().is_zero();
+        if age > self.current.age {
+            self.current.age = age;
+            link.peer().unwrap_or_default().clone_into(&mut self.current.sender);
+        }
+        is_new
+    }
+
+    /// Takes over the lag of the relay.
+    pub(super) fn poll(&mut self, layout: &Layout, cx: &Context) {
+        let relay = layout.relay_link().and_then(|id| cx.links.get(id));
+        self.inherited = relay.map_or(0, |link| link.peer_backlog().behind_seconds);
+    }
+
+    pub(super) fn on_tick(&mut self) {
+        self.previous = take(&mut self.current);
+    }
+}

@@ -1,0 +1,349 @@
+//! Tests of what changes cost on a slow link, and of what an idle node costs. An *office* is a
+//! group of machines behind that link. The other machines are in the *centre*.
+
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use crate::node::engine::Purpose;
+use crate::node::simulation::bottleneck::Bottleneck;
+use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::tcp::Cluster;
+use crate::receipts::quorum::Quorum;
+use crate::sys::fake_disk::FakeDisk;
+
+/// The programs write at this interval.
+const STEP: Duration = Duration::from_millis(100);
+
+/// The most bytes that the wire format adds to a value, with its key.
+const FRAMING: usize = 60;
+
+/// The bytes that each connection across the link may carry in a second, besides the changes.
+const CHATTER: u64 = 500;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Shared,
+    Own,
+    Broadcast,
+}
+
+/// Programs write steadily, and one of them adds a burst.
+#[derive(Clone, Copy, Debug)]
+struct Life {
+    centre: usize,
+    office: usize,
+    per_machine: usize,
+    has_zones: bool,
+    /// Whether the office writes. Otherwise the centre does.
+    is_upload: bool,
+    /// The bytes that the link carries in a second.
+    rate: u32,
+    queue: Duration,
+    delay: Duration,
+    kind: Kind,
+    value_len: usize,
+    /// The share of the link that the steady writes take.
+    load: f64,
+    /// The time that an idle link would need for the burst.
+    burst: Duration,
+}
+
+/// Five machines use half of a link of 4 Mbit/s, and a job adds 2 MB.
+const BRANCH: Life = Life {
+    centre: 5,
+    office: 1,
+    per_machine: 1,
+    has_zones: false,
+    is_upload: false,
+    rate: 500_000,
+    queue: Duration::from_millis(200),
+    delay: Duration::from_millis(1),
+    kind: Kind::Shared,
+    value_len: 5_000,
+    load: 0.5,
+    burst: Duration::from_secs(4),
+};
+
+impl Life {
+    fn random(seed: u64) -> Life {
+        let mut rng = Rng::with_seed(seed);
+        Life {
+            centre: rng.usize(1..=8),
+            office: rng.usize(1..=3),
+            per_machine: rng.usize(1..=2),
+            has_zones: rng.bool(),
+            is_upload: rng.u8(..4) == 0,
+            rate: rng.u32(100_000..=1_000_000),
+            queue: MS * rng.u32(10..=500),
+            delay: MS * rng.u32(1..=50),
+            kind: [Kind::Shared, Kind::Shared, Kind::Own, Kind::Broadcast][rng.usize(..4)],
+            value_len: [300, 2_000, 10_000][rng.usize(..3)],
+            load: [0.0, 0.2, 0.5][rng.usize(..3)],
+            burst: SECOND * rng.u32(2..=12),
+        }
+    }
+
+    /// The number of machines or zones to which the link must carry each change.
+    const fn copies(&self) -> usize {
+        match (self.has_zones, self.is_upload) {
+            (true, _) => 1,
+            (false, true) => self.centre,
+            (false, false) => self.office,
+        }
+    }
+
+    /// The number of values that fill the link for `time`.
+    fn values_in(&self, time: Duration) -> f64 {
+        let bytes = f64::from(self.rate) * time.as_secs_f64();
+        bytes / ((self.value_len + FRAMING) * self.copies()) as f64
+    }
+}
+
+/// A cluster that lives a [`Life`].
+struct Run {
+    life: Life,
+    cluster: Cluster,
+    writers: Vec<usize>,
+    readers: Vec<usize>,
+    /// The number of values that the programs have written.
+    written: usize,
+    /// The steady writes that are due, with a fraction.
+    due: f64,
+}
+
+impl Run {
+    fn new(life: Life, seed: u64) -> Run {
+        let mut cluster = Cluster::switched_off(life.centre + life.office, life.per_machine, seed);
+        cluster.network.records = Some(vec![0]);
+        cluster.network.zone_delay = life.delay;
+        cluster.network.bottlenecks = vec![Bottleneck::new(life.rate, life.queue); 2];
+        for node in &mut cluster.nodes {
+            let zone = usize::from(node.machine >= life.centre);
+            cluster.network.machines[node.machine].zone = zone;
+            node.place.zone = life.has_zones.then(|| format!("zone-{zone}"));
+        }
+        let mut order = Vec::from_iter(0..cluster.nodes.len());
+        cluster.rng.shuffle(&mut order[1..]);
+        let mut cluster = cluster.settle_in_order(order);
+        cluster.follow();
+        let is_writer = |at: &usize| (cluster.nodes[*at].machine >= life.centre) == life.is_upload;
+        let (writers, readers) = (0..cluster.nodes.len()).partition(is_writer);
+        Run { life, cluster, writers, readers, written: 0, due: 0.0 }
+    }
+
+    fn write(&mut self, at: usize, count: usize) {
+        for _ in 0..count {
+            self.written += 1;
+            let key = (self.written % 60_000).to_string();
+            let value = vec![0; self.life.value_len];
+            let host = self.cluster.host(at).expect("a running node");
+            match self.life.kind {
+                Kind::Shared => host.shared().set(key, value).map(drop),
+                Kind::Own => host.set(key, value).map(drop),
+                Kind::Broadcast => host.broadcast("news", value).map(drop),
+            }
+            .expect("space for the value");
+        }
+        self.cluster.perform_actions(at);
+    }
+
+    fn random_writer(&mut self) -> usize {
+        self.writers[self.cluster.rng.usize(..self.writers.len())]
+    }
+
+    /// Lets the programs write steadily for `time`.
+    fn work(&mut self, time: Duration) {
+        for _ in 0..time.div_duration_f64(STEP).ceil() as u32 {
+            self.due += self.life.load * self.life.values_in(STEP);
+            let count = self.due as usize;
+            self.due -= count as f64;
+            let at = self.random_writer();
+            self.write(at, count);
+            self.cluster.advance(STEP);
+        }
+    }
+
+    /// Lets each writer set an own and a shared flag. Returns the time until all readers have them.
+    fn time_flags(&mut self) -> Duration {
+        let start = self.cluster.now;
+        let flag = |at| format!("flag {at} {start:?}");
+        for &at in &self.writers {
+            self.cluster.host(at).expect("a node").set(flag(at), "on").expect("an open host");
+            self.cluster.set_flag(at, &flag(at));
+        }
+        let has_flags = |cluster: &Cluster, reader: usize, at: usize| {
+            let host = cluster.host(reader).expect("a running node");
+            let own = host.get_from(&cluster.nodes[at].id, flag(at)).expect("an open host");
+            own.is_some() && cluster.has_flag(reader, &flag(at))
+        };
+        for reader in self.readers.clone() {
+            for at in self.writers.clone() {
+                while !has_flags(&self.cluster, reader, at) {
+                    assert!(self.cluster.now < start + 100 * SECOND, "{:?}", self.life);
+                    self.work(STEP);
+                }
+            }
+        }
+        self.cluster.now - start
+    }
+
+    /// The bytes that the link has carried from the writers to the readers.
+    fn carried(&self) -> u64 {
+        self.cluster.network.bottlenecks[usize::from(!self.life.is_upload)].carried
+    }
+
+    fn behind(&self, at: usize) -> Duration {
+        self.cluster.mailbox(at).stats().behind
+    }
+
+    fn problems(&self, at: usize) -> Vec<String> {
+        self.cluster.mailbox(at).status(|status| status.problems.list())
+    }
+}
+
+/// Checks that the link carries each change about once, and that the burst leaves it in time.
+fn check_burst(life: Life, seed: u64) {
+    let mut run = Run::new(life, seed);
+    let start = run.cluster.now;
+    let before = run.carried();
+    let warm_up = 3 * SECOND + MS * run.cluster.rng.u32(..1_000);
+    run.work(warm_up);
+    let writer = run.random_writer();
+    run.write(writer, life.values_in(life.burst) as usize);
+
+    run.work(life.burst.mul_f64(1.3 / (1.0 - life.load)) + SECOND);
+    let time = run.time_flags();
+    run.life.load = 0.0;
+    run.work(5 * SECOND);
+    let has_converged = run.cluster.run_until(SECOND, has_converged);
+
+    let needed = (run.written * (life.value_len + FRAMING) * life.copies()) as f64;
+    let connections = run.cluster.between_zones().len() as u64;
+    let chatter = CHATTER * connections * (run.cluster.now - start).as_secs();
+    let copies = (run.carried() - before).saturating_sub(chatter) as f64 / needed;
+    let failed = run.cluster.record.failed.len();
+    let result = format!("{copies:.2} copies, flags take {time:?}, {failed} failed in {life:?}");
+    println!("{result}");
+    assert!(has_converged, "{:?}", run.cluster.problem());
+    assert!(copies <= 1.3, "{result}");
+    assert!(time <= SECOND + life.queue + 2 * life.delay, "{result}");
+    assert!(failed == 0, "{result}");
+}
+
+#[test]
+fn a_burst_crosses_a_half_full_link_once() {
+    for kind in [Kind::Shared, Kind::Own, Kind::Broadcast] {
+        for has_zones in [false, true] {
+            check_burst(Life { kind, has_zones, ..BRANCH }, 1);
+        }
+    }
+}
+
+#[test]
+fn a_value_that_exceeds_a_push_crosses_the_link_once() {
+    for kind in [Kind::Shared, Kind::Own] {
+        check_burst(Life { kind, value_len: 300_000, per_machine: 2, load: 0.0, ..BRANCH }, 1);
+    }
+}
+
+#[test]
+fn any_link_carries_each_change_once_and_as_fast_as_it_can() {
+    with_seeds(10, |seed| check_burst(Life::random(seed), seed));
+}
+
+#[test]
+fn a_link_that_stays_too_slow_makes_its_nodes_say_how_far_they_are_behind() {
+    let life = Life { office: 2, has_zones: true, rate: 100_000, load: 2.0, ..BRANCH };
+    let mut run = Run::new(life, 1);
+    run.work(40 * SECOND);
+    for &at in &run.readers {
+        assert!((20..=40).contains(&run.behind(at).as_secs()), "{:?}", run.behind(at));
+    }
+    assert!(run.writers.iter().all(|at| run.behind(*at) < 3 * SECOND));
+    let problems = Vec::from_iter(run.readers.iter().flat_map(|at| run.problems(*at)));
+    assert!(problems.len() == 1 && problems[0].contains("from 'node-0'"), "{problems:?}");
+
+    run.life.load = 0.0;
+    run.work(55 * SECOND);
+    for &at in &run.readers {
+        assert!(run.behind(at) < 3 * SECOND && run.problems(at).is_empty());
+    }
+}
+
+#[test]
+fn a_busy_node_is_not_behind() {
+    let life = Life { centre: 1, rate: 1_000_000, delay: 50 * MS, value_len: 1, ..BRANCH };
+    let mut run = Run::new(life, 1);
+    for _ in 0..15 {
+        run.work(SECOND);
+        assert!(
+            (0..2).all(|at| run.behind(at) < 3 * SECOND),
+            "{:?}",
+            [0, 1].map(|at| run.behind(at))
+        );
+    }
+}
+
+#[test]
+fn lost_pushes_are_repaired_in_time() {
+    // Each weight of a round has its size of loss.
+    for (count, seconds) in [(1, 2), (50, 5), (1_000, 8)] {
+        let mut run = Run::new(Life { centre: 1, value_len: 1_000, rate: 10_000_000, ..BRANCH }, 1);
+        run.cluster.network.drops_pushes = true;
+        run.write(0, count);
+        run.cluster.converge(seconds * SECOND);
+    }
+}
+
+#[test]
+fn a_repair_waits_five_minutes_for_a_backlog_that_never_ends() {
+    let mut run = Run::new(Life { centre: 1, rate: 20_000, load: 1.1, ..BRANCH }, 1);
+    run.cluster.network.drops_pushes = true;
+    run.cluster.set_flag(0, "lost");
+    run.cluster.network.drops_pushes = false;
+    run.write(0, 200);
+    run.work(290 * SECOND);
+    assert!(!run.cluster.has_flag(1, "lost"), "a round has fetched the backlog");
+    run.work(150 * SECOND);
+    assert!(run.cluster.has_flag(1, "lost"));
+}
+
+#[test]
+fn each_machine_gets_an_import_once() {
+    for bandwidth in [100_000_000, 500_000] {
+        let mut cluster = Cluster::switched_off(6, 2, 1).settle_in_order((0..12).step_by(2));
+        cluster.network.bandwidth = bandwidth;
+        cluster.start_visitor(1, "import", Purpose::Delivery);
+        cluster.wait_ready(1, MS);
+        (0..300).for_each(|key| cluster.write_flag(1, &key.to_string(), 10_000));
+        cluster.perform_actions(1);
+        let host = cluster.host(1).expect("a visitor");
+        let seen = host.begin_wait_stored_by(Quorum::default().machines(1)).expect("a host");
+        let (confirmed, _) = cluster.wait(1, "299", seen, 20 * SECOND);
+        assert!(confirmed.is_ok_and(|peers| peers >= 3));
+        cluster.advance(10 * SECOND);
+        for at in (0..12).step_by(2) {
+            let bytes = cluster.mailbox(at).stats().network.bytes_in;
+            assert!((3_000_000..3_900_000).contains(&bytes), "{bytes} bytes at {bandwidth} B/s");
+        }
+    }
+}
+
+#[test]
+fn an_idle_node_writes_nothing_to_its_disk() {
+    let mut cluster = Cluster::switched_off(1, 3, 1);
+    let disks = [FakeDisk::default(), FakeDisk::default()];
+    cluster.nodes[0].disk = Some(disks[0].clone());
+    cluster.nodes[1..].iter_mut().for_each(|node| node.dir = Some(disks[1].clone()));
+    let mut cluster = cluster.settle_with(0..3);
+    for at in 0..3 {
+        cluster.write(at);
+        cluster.set_flag(at, &at.to_string());
+    }
+    cluster.advance(20 * SECOND);
+    let contents = |disk: &FakeDisk| Vec::from_iter(disk.backup().into_iter().map(|it| it.bytes));
+    let before = disks.each_ref().map(contents);
+    cluster.advance(120 * SECOND);
+    assert!(disks.each_ref().map(contents) == before);
+}
