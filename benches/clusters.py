@@ -15,6 +15,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+import switch
 from harness import PROGRAM, Figures, network, processor_ns, start_redis
 from namespaces import Machine, shell
 
@@ -24,6 +25,7 @@ COMMANDS = {
     "python": [f"{ROOT}/.venv/bin/python", f"{ROOT}/benches/peers/python/delivery.py"],
     "javascript": ["node", f"{ROOT}/benches/peers/node/delivery.js"],
 }
+SYSTEMS = "plasmid", "streams", "redis", "tcp"
 SECRET = os.urandom(32).hex()
 BRIDGE_IP = "10.9.0.254"
 SECOND = 1_000_000_000
@@ -43,21 +45,25 @@ class Setup:
     writers: int = 1
     machines: int = 1
     zones: int = 1
+    office: bool = False
     keys: str = "own"
     size: int = 65_536
     value_bytes: int = 100
     secret: bool = False
+    delay_ms: int = 0
 
     def __post_init__(self) -> None:
-        assert self.system in ("plasmid", "redis", "tcp"), "use plasmid, redis or tcp"
+        assert self.system in SYSTEMS, f"use one of {SYSTEMS}"
+        assert self.machines > 1 or not self.delay_ms, "a delay needs several machines"
         assert self.language in COMMANDS, "use rust, python or javascript"
         assert self.keys in ("own", "shared"), "use own or shared keys"
         # A value has room for three digits of the writer's number.
         assert 2 <= self.processes <= 1000, "a cluster needs 2 to 1,000 processes"
         assert 1 <= self.writers <= min(self.processes, self.size), "wrong number of writers"
         assert 1 <= self.machines <= min(self.processes, 250), "wrong number of machines"
-        if self.machines > 1 or self.system == "tcp" or self.secret or self.size > Setup.size:
-            assert self.language == "rust", "tcp, machines, secret and a larger size need Rust"
+        is_plain = self.machines == 1 and not self.secret and self.size <= Setup.size
+        if not is_plain or self.system in ("streams", "tcp"):
+            assert self.language == "rust", "this system, machines, secret and size need Rust"
 
     def __str__(self) -> str:
         if self.system != "plasmid":
@@ -77,6 +83,8 @@ class Member:
             variables["PLASMID_SEEDS"] = "10.9.0.1,10.9.0.2"
         if setup.zones > 1:
             variables["PLASMID_ZONE"] = f"zone-{(machine.number - 1) % setup.zones}"
+        if setup.office and machine.number == setup.machines:
+            variables["PLASMID_ZONE"] = "office"
         command = [*machine.enter, *COMMANDS[setup.language], str(number), f"server={server}"]
         command += [f"{name}={value}" for name, value in asdict(setup).items()]
         pipe = subprocess.PIPE
@@ -93,13 +101,23 @@ class Member:
 
 
 class Cluster:
-    """Members on a bridge of their own. Redis runs on the first machine, or on the bridge."""
+    """Members on a bridge of their own. Redis runs on the first machine, or on the bridge.
+
+    With a delay, a switch takes the place of the bridge, and Redis has a machine of its own.
+    """
 
     def __init__(self, setup: Setup, is_redis_on_bridge: bool = False) -> None:
         bridge = next(bridges)
-        self.setup, self.machines = setup, network(setup.machines, bridge)
+        self.setup = setup
+        if setup.delay_ms:
+            *self.machines, own = switch.network(setup.machines + 1, bridge, setup.delay_ms / 1000)
+        else:
+            self.machines = network(setup.machines, bridge)
         server = self.machines[0].ip if setup.machines > 1 else "127.0.0.1"
-        if setup.system == "redis" and is_redis_on_bridge:
+        if setup.system == "redis" and setup.delay_ms:
+            server = own.ip
+            start_redis(*own.enter)
+        elif setup.system == "redis" and is_redis_on_bridge:
             server = BRIDGE_IP
             shell(f"ip address add {server}/24 dev {bridge}")
             start_redis()

@@ -68,6 +68,10 @@ def systems(setup: Setup) -> list[Setup]:
     return [setup, replace(setup, keys="shared"), replace(setup, system="redis")]
 
 
+def meshes(setup: Setup) -> list[Setup]:
+    return [replace(setup, system="streams"), replace(setup, system="tcp")]
+
+
 def plot(name: str, setups: list[Setup], sweep: dict[int, Results]) -> None:
     # A single case has no plot, and runs without this package.
     from matplotlib.figure import Figure
@@ -105,8 +109,17 @@ def rates(processes: int, writers: int) -> None:
 @part(COLUMNS, [(2, 2), (4, 4), (8, 8), (4, 24), (24, 24), (1, 50)])
 def machines(count: int, processes: int) -> None:
     setup = Setup(machines=count, processes=processes, writers=processes)
-    clusters = start([*systems(setup), replace(setup, system="tcp")])
+    clusters = start([*systems(setup), *meshes(setup)])
     for rate in (2_000, 4_000, 8_000) if count == 1 else (200, 700, 2_000):
+        measure(clusters, Load(rate, seconds=1))
+
+
+@part(COLUMNS, [(2, 2), (4, 4), (8, 8), (4, 24)])
+def distance(count: int, processes: int) -> None:
+    """Like `machines`, but each packet takes a millisecond."""
+    setup = Setup(machines=count, processes=processes, writers=processes, delay_ms=1)
+    clusters = start([*systems(setup), *meshes(setup)])
+    for rate in 200, 700:
         measure(clusters, Load(rate, seconds=1))
 
 

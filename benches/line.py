@@ -13,10 +13,12 @@ from namespaces import shell
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000
 
 
-def end(number: int) -> int:
+def tap(bridge: str) -> int:
+    """Return a descriptor that reads and writes the frames of a new port of the bridge."""
+    name = f"{bridge}tap"
     device = os.open("/dev/net/tun", os.O_RDWR)
-    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", b"line%d" % number, IFF_TAP | IFF_NO_PI))
-    shell(f"ip link set line{number} up txqueuelen 20000 master br{number}")
+    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", name.encode(), IFF_TAP | IFF_NO_PI))
+    shell(f"ip link set {name} up txqueuelen 20000 master {bridge}")
     return device
 
 
@@ -37,6 +39,6 @@ def carry(source: int, target: int, delay: float) -> None:
 
 def start(delay: float) -> None:
     """Start a process for each direction."""
-    near, far, forks = end(0), end(1), multiprocessing.get_context("fork")
+    near, far, forks = tap("br0"), tap("br1"), multiprocessing.get_context("fork")
     forks.Process(target=carry, args=[near, far, delay], daemon=True).start()
     forks.Process(target=carry, args=[far, near, delay], daemon=True).start()

@@ -8,8 +8,9 @@ import signal
 import subprocess
 import threading
 import time
+from dataclasses import replace
 
-from clusters import Cluster, Load, Member, Run, Setup
+from clusters import SECOND, Cluster, Load, Member, Run, Setup
 from harness import Figures, main, medians, part, row
 from namespaces import Machine, shell
 
@@ -48,6 +49,12 @@ def counted() -> tuple[int, int]:
     ethernet_header = 14
     total, *zones = (one["bytes"] + ethernet_header * one["packets"] for one in counters)
     return total, sum(zones)
+
+
+def carried(machine: Machine) -> int:
+    """Return the bytes that the link to a machine has carried, with all headers."""
+    (link,) = json.loads(subprocess.check_output(["ip", "-j", "-s", "link", "show", machine.link]))
+    return int(link["stats64"]["tx"]["bytes"])
 
 
 def connections(machine: Machine) -> int:
@@ -97,6 +104,34 @@ def gateway(size: int, workers: int, zones: int) -> None:
             longest.append(write(nodes, nodes.members, rate=200, seconds=1.5)["longest"])
             victim.kill()
         row(f"{size} x {workers}", zones, name, max(longest) / 1e6)
+
+
+@part(
+    "burst, MB | zones | copies | the burst has arrived after, s | the link needs, s | "
+    "longest delay of a steady write, s",
+    [(2, 1), (2, 2), (20, 1), (20, 2)],
+)
+def burst(megabytes: int, zones: int) -> None:
+    """Four machines use half of a link of 4 Mbit/s to an office, and a fifth adds a burst."""
+    value_bytes, link_bytes = 5_000, 500_000
+    setup = Setup(processes=6, writers=5, machines=6, keys="shared", value_bytes=value_bytes)
+    cluster = Cluster(replace(setup, office=zones > 1))
+    *steady, job, office = cluster.members
+    shell(f"tc qdisc add dev {office.machine.link} root tbf rate 4mbit burst 128kb latency 200ms")
+    time.sleep(5)
+    needed = megabytes * 1e6 / (link_bytes / 2)
+    before = carried(office.machine)
+    load = Run(cluster, steady, Load(link_bytes / 2 / value_bytes, 1.5 * needed + 3, grace=60))
+    count = megabytes * 1_000_000 // value_bytes
+    start = time.monotonic_ns() + 3 * SECOND
+    job.send("write", start, 0, count, start + 60 * SECOND)
+    job.answer()
+    figures = load.finish()
+    arrivals = load.inboxes[office].delays[job.number]
+    assert figures["complete"] and len(arrivals) == count, "some writes have not arrived"
+    arrived = max(written + delay for written, delay in arrivals.items()) - start
+    copies = (carried(office.machine) - before) / ((count + load.count) * value_bytes)
+    row(megabytes, zones, copies, arrived / SECOND, needed, figures["longest"] / SECOND)
 
 
 main()

@@ -6,4 +6,5 @@ pub(crate) mod member;
 mod node;
 mod redis;
 mod setup;
+mod streams;
 mod tcp;

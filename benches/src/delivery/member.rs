@@ -17,7 +17,7 @@ use super::client::{Client, Inbox, stamp};
 use super::clock::{now, sleep_until};
 use super::node::NodeClient;
 use super::setup::Setup;
-use super::{redis, tcp};
+use super::{redis, streams, tcp};
 use crate::error::Result;
 
 /// The number of writes, the time of the last one, and the longest delay behind the schedule.
@@ -29,6 +29,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let subscriber = setup.reads(number).then(|| inbox.clone());
     let client: Box<dyn Client> = match setup.system.as_str() {
         "plasmid" => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
+        "streams" => Box::new(streams::start(&setup, number, inbox.clone())?),
         "redis" => Box::new(redis::start(&setup, subscriber)?),
         _ => Box::new(tcp::start(&setup, number, inbox.clone())?),
     };

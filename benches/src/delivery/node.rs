@@ -43,20 +43,26 @@ impl Client for NodeClient {
 }
 
 fn read(host: &Host, inbox: &Inbox) -> Result<()> {
-    let (news, mut cursor) = (host.news()?, None);
+    let news = host.news()?;
+    let mut cursor = None;
     while news.wait(None)? {
-        loop {
-            let changes = host.changes(cursor.as_deref(), PAGE, Filter::default())?;
-            for change in changes.iter() {
-                if let Change::Set { value, .. } = change {
-                    inbox.put(value);
-                }
-            }
-            cursor = Some(changes.cursor);
-            if !changes.more {
-                break;
-            }
-        }
+        read_changes(host, &mut cursor, inbox)?;
     }
     Ok(())
+}
+
+/// Puts the values of all changes after `cursor` into the inbox, and advances `cursor`.
+pub(super) fn read_changes(host: &Host, cursor: &mut Option<Vec<u8>>, inbox: &Inbox) -> Result<()> {
+    loop {
+        let changes = host.changes(cursor.as_deref(), PAGE, Filter::default())?;
+        for change in changes.iter() {
+            if let Change::Set { value, .. } = change {
+                inbox.put(value);
+            }
+        }
+        *cursor = Some(changes.cursor);
+        if !changes.more {
+            return Ok(());
+        }
+    }
 }

@@ -22,8 +22,16 @@ impl Client for Mesh {
     }
 }
 
-/// Connects to the members with lower numbers, and accepts the others.
 pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<Mesh> {
+    let streams = Arc::<[_]>::from(connect_all(setup, member)?);
+    let len = setup.value_bytes;
+    let mesh = Mesh(streams.clone());
+    spawn(move || read(&streams, len, &inbox));
+    Ok(mesh)
+}
+
+/// Connects to the members with lower numbers, and then accepts the others.
+pub(super) fn connect_all(setup: &Setup, member: usize) -> Result<Vec<TcpStream>> {
     let listener = TcpListener::bind((setup.ip_of(member), FIRST_PORT + member as u16))?;
     let mut streams = Vec::new();
     for other in 0..member {
@@ -34,23 +42,24 @@ pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<Mesh> 
         stream.set_nodelay(true)?;
         streams.push(stream);
     }
-    let (streams, len) = (Arc::<[_]>::from(streams), setup.value_bytes);
-    let mesh = Mesh(streams.clone());
-    spawn(move || read(&streams, len, &inbox));
-    Ok(mesh)
+    Ok(streams)
+}
+
+/// Returns a poll whose tokens are the positions of the readable `streams`.
+pub(super) fn watch<'a>(streams: impl Iterator<Item = &'a TcpStream>) -> Result<Poll> {
+    let poll = Poll::new()?;
+    for (at, stream) in streams.enumerate() {
+        let source = &mut SourceFd(&stream.as_raw_fd());
+        poll.registry().register(source, Token(at), Interest::READABLE)?;
+    }
+    Ok(poll)
 }
 
 /// Reads values of `len` bytes. One read empties a socket, because the buffer is far larger than
 /// what a run leaves waiting.
 fn read(streams: &[TcpStream], len: usize, inbox: &Inbox) -> Result<()> {
-    let (mut poll, mut events) = (Poll::new()?, Events::with_capacity(streams.len()));
-    for (at, stream) in streams.iter().enumerate() {
-        poll.registry().register(
-            &mut SourceFd(&stream.as_raw_fd()),
-            Token(at),
-            Interest::READABLE,
-        )?;
-    }
+    let mut poll = watch(streams.iter())?;
+    let mut events = Events::with_capacity(streams.len());
     let mut buffer = vec![0; BUFFER_BYTES * len];
     loop {
         poll.poll(&mut events, None)?;
