@@ -2,6 +2,7 @@
 
 import ast
 import os
+import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -17,7 +18,7 @@ import plasmid
 RECIPES = ROOT / "examples" / "recipes"
 
 EVALUATE = """
-import sys, threading, cache, discovery, flags, typed_settings, workers
+import sys, threading, cache, discovery, flags, notify, typed_settings, workers
 it = eval(sys.argv[1])
 for line in sys.stdin:
     print(repr(eval(line)), flush=True)
@@ -175,3 +176,15 @@ def test_the_shards_and_users_of_a_killed_worker_go_with_it(start: Start) -> Non
     assert sorted(one("it.shards(64)") + two("it.shards(64)")) == list(range(64))
     two.kill()
     wait_until(lambda: one("it.online(), len(it.shards(64))") == (["u1"], 64))
+
+
+def test_a_notice_waits_until_every_worker_has_the_prices(start: Start) -> None:
+    job, prompt, frozen = (start("notify.Prices()") for _ in range(3))
+    wait_until(lambda: job("len(it.node.members())") == 3)
+    frozen.send_signal(signal.SIGSTOP)
+    job.write_line("it.publish({'tea': 3, 'milk': 2})")
+    wait_until(lambda: prompt("it.load()") == {"tea": 3, "milk": 2})
+    assert prompt("it.prices") == {}
+    frozen.send_signal(signal.SIGCONT)
+    for worker in prompt, frozen:
+        wait_until(lambda worker=worker: worker("it.prices") == {"tea": 3, "milk": 2})
