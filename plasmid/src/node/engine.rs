@@ -503,7 +503,8 @@ impl Engine {
                 self.read_ring(true)?;
             }
             Sign::Backlog(age) => {
-                if self.freshness.on_backlog(link, age) {
+                let is_new = self.freshness.on_backlog(link, age);
+                if is_new {
                     self.turn_at = self.now;
                 }
             }
@@ -672,7 +673,7 @@ impl Engine {
 
     /// Tells the peers for how long changes have been on their way to this node.
     fn share_lag(&mut self) {
-        self.freshness.poll(&self.layout, context!(self));
+        self.freshness.poll(self.layout.relay_link().and_then(|id| self.links.get(id)));
         self.links.tell_behind(self.freshness.lag_seconds());
     }
 

@@ -7,8 +7,6 @@
 use std::mem::take;
 use std::time::Duration;
 
-use crate::node::engine::context::Context;
-use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::refusals;
@@ -73,8 +71,7 @@ impl Freshness {
     }
 
     /// Takes over the lag of the relay.
-    pub(super) fn poll(&mut self, layout: &Layout, cx: &Context) {
-        let relay = layout.relay_link().and_then(|id| cx.links.get(id));
+    pub(super) fn poll(&mut self, relay: Option<&Link>) {
         self.inherited = relay.map_or(0, |link| link.peer_backlog().behind_seconds);
     }
 
