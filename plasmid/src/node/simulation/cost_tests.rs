@@ -286,6 +286,36 @@ fn a_busy_node_is_not_behind() {
 }
 
 #[test]
+fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
+    with_seeds(8, |seed| {
+        let mut run = Run::new(Life { delay: Duration::ZERO, ..BRANCH }, seed);
+        let before = run.carried();
+        run.write(0, 400);
+        for at in 1..5 {
+            run.cluster.advance(SECOND / 2);
+            run.cluster.set_flag(at, "sale");
+            let host = run.cluster.host(at).expect("a running node");
+            let seen = host.begin_wait_stored_by(Quorum::default()).expect("an open host");
+            assert!(run.cluster.wait(at, "sale", seen, SECOND).0.is_ok());
+        }
+        run.cluster.advance(20 * SECOND);
+        assert!(run.carried() - before < 2_200_000, "{}", run.carried() - before);
+    });
+}
+
+#[test]
+fn a_node_that_was_paused_blames_no_link() {
+    let mut run = Run::new(Life { centre: 1, ..BRANCH }, 1);
+    run.write(0, 400);
+    run.cluster.advance(SECOND);
+    (0..2).for_each(|at| run.cluster.pause(at, 40 * SECOND));
+    for _ in 0..100 {
+        run.cluster.advance(SECOND / 2);
+        assert_eq!(run.problems(1), [""; 0]);
+    }
+}
+
+#[test]
 fn lost_pushes_are_repaired_in_time() {
     // Each weight of a round has its size of loss.
     for (count, seconds) in [(1, 2), (50, 5), (1_000, 8)] {

@@ -278,6 +278,7 @@ impl Link {
     pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
         self.deadline = self.deadline.saturating_add(pause);
         self.asked_at = now.min(self.asked_at + pause);
+        self.queued_since = self.queued_since.map(|since| now.min(since + pause));
     }
 
     pub(super) const fn hold(&mut self, hold: Hold) {

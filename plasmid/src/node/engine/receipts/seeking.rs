@@ -71,9 +71,10 @@ impl Plan {
         let links = links.filter(|link| !keeps_to_routes || has_push(link));
         let links = links.filter_map(|link| Some((link, link.member()?)));
         // Prefer peers already asked for this goal. Peers that owe an older answer come last.
+        // So do those with a backlog, which a round would send again.
         let order = |(link, _): &(&Link, _)| {
             let asked = asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
-            (asked.0 < goal.ticket, asked.1, !has_push(link))
+            (asked.0 < goal.ticket, asked.1, link.has_backlog(), !has_push(link))
         };
         cx.host.query(|host, receipts| {
             let confirmations = goal.confirmations(host, receipts);
