@@ -56,7 +56,7 @@ impl Controls {
 pub(crate) struct ReceivedPush {
     pub(crate) section: Push,
     pub(crate) controls: Vec<Control>,
-    pub(crate) behind_seconds: Option<u64>,
+    pub(crate) lag_ms: Option<u64>,
 }
 
 impl ReceivedPush {
@@ -69,7 +69,7 @@ impl ReceivedPush {
             Extensions::doubts(message).map(Control::Suspicions),
         ];
         let controls = all.into_iter().flatten().collect();
-        ReceivedPush { section, controls, behind_seconds: Extensions::behind_seconds(message) }
+        ReceivedPush { section, controls, lag_ms: Extensions::lag_ms(message) }
     }
 
     /// Whether the push has a question, and the two hosts had the same state.

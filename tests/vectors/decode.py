@@ -998,7 +998,7 @@ LENIENT = {
     FAILED: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
     CHANNELS: lambda _reader, _message: {},
     SKIPPED: lambda _reader, _message: {},
-    BEHIND: lambda reader, _: {"seconds": reader.varint()},
+    BEHIND: lambda reader, _: {"lag_ms": reader.varint()},
 }
 
 

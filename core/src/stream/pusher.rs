@@ -61,8 +61,8 @@ impl Mark {
 pub struct Backlog {
     /// Whether the node has more changes for this stream than it has sent.
     pub has_more: bool,
-    /// The seconds for which changes have been on their way to the node, on any stream.
-    pub behind_seconds: u64,
+    /// The time for which changes have been on their way to the node, on any stream.
+    pub lag_ms: u64,
 }
 
 /// The pushes of one end of a stream.
@@ -101,8 +101,8 @@ pub struct Pusher {
     notice: Option<Notice>,
     relay: Relay,
     peer_relay: Relay,
-    /// The seconds by which this end is behind, and what the two ends have last told each other.
-    behind_seconds: u64,
+    /// The lag of this end, and what the two ends have last told each other.
+    lag_ms: u64,
     told: Backlog,
     peer_backlog: Backlog,
     /// The maps that get no pushes until a round is complete.
@@ -140,7 +140,7 @@ impl Pusher {
             notice: None,
             relay: None,
             peer_relay: None,
-            behind_seconds: 0,
+            lag_ms: 0,
             told: Backlog::default(),
             peer_backlog: Backlog::default(),
             left_to_round: BTreeSet::new(),
@@ -216,13 +216,13 @@ impl Pusher {
 
     /// Lets the next push tell the peer for how long changes have been on their way to this host.
     /// Returns whether that is news.
-    pub const fn set_behind(&mut self, seconds: u64) -> bool {
-        mem::replace(&mut self.behind_seconds, seconds) != seconds
+    pub const fn set_lag(&mut self, lag_ms: u64) -> bool {
+        mem::replace(&mut self.lag_ms, lag_ms) != lag_ms
     }
 
-    /// Whether changes wait at this end, or are on their way to either end on any of its streams.
-    pub const fn has_backlog(&self) -> bool {
-        self.told.has_more || self.behind_seconds > 0 || self.peer_backlog.behind_seconds > 0
+    /// The higher of the two ends' lags.
+    pub fn highest_lag_ms(&self) -> u64 {
+        self.lag_ms.max(self.peer_backlog.lag_ms)
     }
 
     /// Whether this end has told the peer that it has more changes for it.
@@ -250,7 +250,7 @@ impl Pusher {
                 has_own || has_maps || sent.outbox != end.outbox
             }
         };
-        Backlog { has_more, behind_seconds: self.behind_seconds }
+        Backlog { has_more, lag_ms: self.lag_ms }
     }
 
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
@@ -401,9 +401,8 @@ impl Pusher {
 
     /// Handles the flags and control messages of a received push.
     pub(crate) fn on_push(&mut self, received: ReceivedPush) {
-        let ReceivedPush { section: push, controls, behind_seconds } = received;
-        self.peer_backlog =
-            Backlog { has_more: push.has_more, behind_seconds: behind_seconds.unwrap_or(0) };
+        let ReceivedPush { section: push, controls, lag_ms } = received;
+        self.peer_backlog = Backlog { has_more: push.has_more, lag_ms: lag_ms.unwrap_or(0) };
         self.needed_round = self.needed_round.max(push.asks_for_round);
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
@@ -497,7 +496,7 @@ impl Pusher {
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ages: Ages::of(lines),
-            behind_seconds: (backlog.behind_seconds > 0).then_some(backlog.behind_seconds),
+            lag_ms: (backlog.lag_ms > 0).then_some(backlog.lag_ms),
             ..Extensions::default()
         };
         if let Some(question) = &question {

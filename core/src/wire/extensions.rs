@@ -67,8 +67,8 @@ pub(crate) struct Extensions<'a> {
     pub(crate) accepts_channels: bool,
     /// Whether the sender has lately skipped a write of the receiver on this stream.
     pub(crate) has_skipped: bool,
-    /// The seconds for which changes have been on their way to the sender.
-    pub(crate) behind_seconds: Option<u64>,
+    /// The time for which changes have been on their way to the sender.
+    pub(crate) lag_ms: Option<u64>,
 }
 
 // Reading.
@@ -181,7 +181,7 @@ impl Extensions<'_> {
         body(message, tag::SKIPPED).is_some()
     }
 
-    pub(crate) fn behind_seconds(message: &Message<'_>) -> Option<u64> {
+    pub(crate) fn lag_ms(message: &Message<'_>) -> Option<u64> {
         body(message, tag::BEHIND)?.varint().ok()
     }
 
@@ -290,7 +290,7 @@ impl Extensions<'_> {
         if self.has_skipped {
             out.flag(tag::SKIPPED);
         }
-        put(out, tag::BEHIND, self.behind_seconds, |seconds, out| varint::put(out, seconds));
+        put(out, tag::BEHIND, self.lag_ms, |ms, out| varint::put(out, ms));
     }
 }
 

@@ -91,7 +91,7 @@ use crate::node::engine::repairs::Repairs;
 use crate::node::engine::rounds::Rounds;
 use crate::node::engine::siblings::Siblings;
 use crate::node::engine::storage::Storage;
-use crate::node::engine::times::{CALL, PROBE, TICK};
+use crate::node::engine::times::{BACKLOG, CALL, PROBE, TICK};
 use crate::node::memory::Memory;
 use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
@@ -464,6 +464,7 @@ impl Engine {
                 self.liveness.on_closed(&link, reason, cx);
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
+                self.repairs.on_closed(&link, reason, cx.now);
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
                 self.problems.on_closed(&link, reason, cx);
@@ -533,7 +534,9 @@ impl Engine {
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
-        if let Some(link) = arrival.link.and_then(|id| self.links.get(id)) {
+        if !arrival.is_by_round
+            && let Some(link) = arrival.link.and_then(|id| self.links.get(id))
+        {
             self.freshness.on_contact(link, self.now);
         }
         self.rounds.on_change();
@@ -674,7 +677,7 @@ impl Engine {
     /// Tells the peers for how long changes have been on their way to this node.
     fn share_lag(&mut self) {
         self.freshness.poll(self.layout.relay_link().and_then(|id| self.links.get(id)));
-        self.links.tell_behind(self.freshness.lag_seconds());
+        self.links.tell_lag(self.freshness.rounded_lag());
     }
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
@@ -756,7 +759,7 @@ impl Engine {
         let ring = self.siblings.problem(&self.layout, cx);
         self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
-        let is_lagging = self.freshness.lag_seconds() > 0;
+        let is_lagging = self.freshness.rounded_lag() > BACKLOG;
         if let Some((id, weight)) = self.repairs.next(&self.links, is_lagging, self.now) {
             self.ask_for_round(id, Urgency::Paced, weight);
         }

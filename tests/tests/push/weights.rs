@@ -80,13 +80,13 @@ fn an_end_tells_whether_it_has_more_and_how_far_it_is_behind() {
         for key in 0..3 {
             link.hosts[from].set(&[key], &[0; 100_000]).expect("space");
         }
-        link.pusher(from).set_behind(7);
+        link.pusher(from).set_lag(7);
         for has_more in [true, true, false] {
             link.send(from);
-            assert_eq!(link.pusher(to).peer_backlog(), Backlog { has_more, behind_seconds: 7 });
+            assert_eq!(link.pusher(to).peer_backlog(), Backlog { has_more, lag_ms: 7 });
         }
         assert!(link.settle().is_empty());
-        link.pusher(from).set_behind(0);
+        link.pusher(from).set_lag(0);
         assert_eq!(link.settle().len(), 1);
         assert_eq!(link.pusher(to).peer_backlog(), Backlog::default());
     }

@@ -116,7 +116,7 @@ fn hosts_write_questions_receipts_and_doubts() {
 #[test]
 fn hosts_write_the_sections_of_relays() {
     assert_section("push", &pushed(|pusher| pusher.set_relay(Some(vec![16, 32]))));
-    assert_section("behind", &pushed(|pusher| _ = pusher.set_behind(300)));
+    assert_section("behind", &pushed(|pusher| _ = pusher.set_lag(300)));
     let sent = |fill: fn(&mut Notice)| {
         let mut notice = Notice::default();
         fill(&mut notice);

@@ -404,7 +404,8 @@ impl Discovery {
             cx.ask(Command::Act(Action::LookUp(seed)));
         }
         let spare = self.needed_at.iter().filter(|(_, at)| at.is_none());
-        let idle = spare.filter_map(|(id, _)| cx.links.get(*id)).filter(|it| !it.is_in_round());
+        let is_busy = |it: &Link| it.is_in_round() || it.has_more() || it.is_receiving();
+        let idle = spare.filter_map(|(id, _)| cx.links.get(*id)).filter(|it| !is_busy(it));
         let reason = CloseReason::Parted { is_full: false, is_spare: true };
         cx.out.extend(idle.map(|link| Command::Close(link.id, reason)));
     }

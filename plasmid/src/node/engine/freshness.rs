@@ -1,8 +1,8 @@
 //! Estimates how old this node's state may be, and notices the links that are too slow.
 //!
 //! A *backlog* consists of changes that wait for a connection: the peer says that it has more, or a
-//! long message arrives bit by bit. A node's *lag* is the age of the oldest backlog for it, or else
-//! the lag of its *relay*, the peer that forwards the changes of others to it.
+//! long message or round arrives bit by bit. A node's *lag* is the age of the oldest backlog for
+//! it, or else the lag of its *relay*, the peer that forwards the changes of others to it.
 
 use std::mem::take;
 use std::time::Duration;
@@ -10,17 +10,17 @@ use std::time::Duration;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::refusals;
-use crate::node::engine::times::TOO_SLOW;
+use crate::node::engine::times::{LAG_STEP, TOO_SLOW};
 
 #[derive(Debug, Default)]
 pub(super) struct Freshness {
-    /// The last time at which a member has compared its state with this node's, or brought changes.
+    /// The last time at which a member has compared its state with this node's, or pushed changes.
     contact_at: Duration,
     /// The oldest backlog that has arrived in this tick, and in the one before.
     current: Oldest,
     previous: Oldest,
-    /// The lag that the relay has told, in seconds.
-    inherited: u64,
+    /// The lag that the relay has told.
+    inherited: Duration,
 }
 
 #[derive(Debug, Default)]
@@ -38,13 +38,13 @@ impl Freshness {
         self.lag().max(now.saturating_sub(self.contact_at))
     }
 
-    /// The lag in whole seconds. It is 0 only without a backlog.
-    pub(super) fn lag_seconds(&self) -> u64 {
-        self.lag().as_secs_f64().ceil() as u64
+    /// The lag that the peers are told.
+    pub(super) fn rounded_lag(&self) -> Duration {
+        LAG_STEP * self.lag().div_duration_f64(LAG_STEP).ceil() as u32
     }
 
     fn lag(&self) -> Duration {
-        self.current.age.max(self.previous.age).max(Duration::from_secs(self.inherited))
+        self.current.age.max(self.previous.age).max(self.inherited)
     }
 
     /// Explains the problem, if the changes of a peer have waited for their link for too long.
@@ -52,27 +52,28 @@ impl Freshness {
         (self.previous.age >= TOO_SLOW).then(|| refusals::explain_slow_link(&self.previous.sender))
     }
 
-    /// Records that a round has ended on `link`, or that changes have arrived on it.
+    /// Records that a round has ended on `link`, or that a push has brought changes.
     pub(super) fn on_contact(&mut self, link: &Link, now: Duration) {
         if link.member().is_some() {
             self.contact_at = now;
         }
     }
 
-    /// Records that bytes of a backlog with this `age` have arrived. Returns whether the node had
-    /// no lag before.
+    /// Records that bytes of a backlog with this `age` have arrived. Returns whether that raises
+    /// the rounded lag.
     pub(super) fn on_backlog(&mut self, link: &Link, age: Duration) -> bool {
-        let is_new = self.lag().is_zero();
+        let before = self.rounded_lag();
         if age > self.current.age {
             self.current.age = age;
             link.peer().unwrap_or_default().clone_into(&mut self.current.sender);
         }
-        is_new
+        self.rounded_lag() > before
     }
 
     /// Takes over the lag of the relay.
     pub(super) fn poll(&mut self, relay: Option<&Link>) {
-        self.inherited = relay.map_or(0, |link| link.peer_backlog().behind_seconds);
+        let lag_ms = relay.map_or(0, |link| link.peer_backlog().lag_ms);
+        self.inherited = Duration::from_millis(lag_ms);
     }
 
     pub(super) fn on_tick(&mut self) {

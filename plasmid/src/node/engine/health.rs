@@ -207,10 +207,8 @@ impl Health {
         }
         let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
-            let mut patience = self.patience(link.tag());
-            if link.has_backlog() {
-                patience += BEHIND_BACKLOG;
-            }
+            let queue = if link.has_more() { BEHIND_BACKLOG } else { link.highest_lag() };
+            let patience = self.patience(link.tag()) + queue.min(BEHIND_BACKLOG);
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {
                 if link.can_ask()
                     && let Some(peer) = link.tag()

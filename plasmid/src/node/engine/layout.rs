@@ -305,11 +305,14 @@ impl Layout {
     }
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
-    /// to lead to a process that is gone. Returns the peers whose last pushes may be lost.
+    /// to lead to a process that is gone. But one that has a backlog must deliver it first. Returns
+    /// the peers whose last pushes may be lost.
     fn choose_carriers(&mut self, cx: &Context) -> Vec<ShortId> {
         let before = std::mem::take(&mut self.carriers);
         let mut all = Vec::from_iter(cx.links.iter());
-        all.sort_by_key(|link| (!cx.health.is_late(link.id), link.notice.is_some()));
+        all.sort_by_key(|link| {
+            (!cx.health.is_late(link.id), link.has_more(), link.notice.is_some())
+        });
         self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
         let is_broken = |id: LinkId| cx.links.get(id).is_none() || cx.health.is_late(id);
         let used = before.into_iter().filter(|(peer, _)| self.uses(*peer));

@@ -8,6 +8,7 @@
 //! works, and a newcomer learns of other listeners. Once a second, it closes the surplus.
 
 mod endpoint;
+mod inflow;
 pub(super) mod link;
 
 use std::cmp::Reverse;
@@ -26,7 +27,7 @@ use crate::node::engine::io::{Action, Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::refusals;
-use crate::node::engine::times::{CALL, Deadline};
+use crate::node::engine::times::{BACKLOG, CALL, Deadline};
 use crate::node::stats::Stats;
 use crate::receipts::Position;
 
@@ -466,14 +467,14 @@ impl Links {
         }
     }
 
-    /// Tells all peers for how many seconds changes have been on their way to this node.
-    pub(super) fn tell_behind(&mut self, lag: u64) {
+    /// Tells all peers for how long changes have been on their way to this node.
+    pub(super) fn tell_lag(&mut self, lag: Duration) {
         // A visitor relies on this node to pass its writes on, so its backlog is theirs too.
-        let has_more = self.iter().filter_map(|it| it.endpoint.pusher()).any(Pusher::has_more);
+        let has_more = self.iter().any(Link::has_more);
         for link in self.all.values_mut() {
-            let seconds = if link.is_visitor && has_more { lag.max(1) } else { lag };
+            let lag = if link.is_visitor && has_more { lag.max(2 * BACKLOG) } else { lag };
             if let Some(pusher) = link.endpoint.pusher_mut()
-                && pusher.set_behind(seconds)
+                && pusher.set_lag(lag.as_millis() as u64)
             {
                 self.due.push_back(link.id);
             }

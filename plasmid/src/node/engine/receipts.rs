@@ -24,7 +24,7 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::Plan;
-use crate::node::engine::times::{MOMENT, PROPAGATION, REPAIR_DELAY};
+use crate::node::engine::times::{GIVE_UP, MOMENT, PROPAGATION, REPAIR_DELAY};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::{Peers, Quorum};
 use crate::receipts::{Position, Refused};
@@ -68,8 +68,9 @@ impl Receipts {
     /// or passing it on.
     pub(super) fn is_relay_delivering(&self, layout: &Layout, cx: &Context) -> bool {
         let Some(relay) = layout.relay_link().and_then(|id| cx.links.get(id)) else { return false };
-        let is_recent = relay.has_backlog() || cx.now < relay.bulk_at + REPAIR_DELAY;
-        self.is_courier && relay.has_pushed_bulk && is_recent
+        // The relay's backlog can also come from others, and never end.
+        let patience = if relay.has_backlog() { GIVE_UP } else { REPAIR_DELAY };
+        self.is_courier && relay.bulk_pushed_at.is_some_and(|at| cx.now < at + patience)
     }
 
     pub(super) const fn next_at(&self) -> Duration {

@@ -12,6 +12,7 @@
 //! | follows a light one | medium | after `REPAIR_DELAY`, once per `REPAIR_INTERVAL` |
 //! | follows a medium one | full | after `REPAIR_DELAY` |
 //! | has waited for a backlog | full | after `MAX_REPAIR_DELAY` |
+//! | follows the loss of a connection | full | after `REPAIR_DELAY`, even beside a backlog |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +21,7 @@ use plasmid_core::internal::Weight;
 
 use crate::node::engine::io::LinkId;
 use crate::node::engine::links::Links;
-use crate::node::engine::links::link::Link;
+use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::times::{MAX_REPAIR_DELAY, REPAIR_DELAY, REPAIR_INTERVAL};
 
 #[derive(Clone, Copy, Debug)]
@@ -37,6 +38,8 @@ pub(super) struct Repairs {
     pending: BTreeMap<LinkId, Repair>,
     /// The time at which the last repair has started.
     started_at: Option<Duration>,
+    /// The time at which a repair is due because a connection has broken, perhaps with pushes.
+    forced_at: Option<Duration>,
 }
 
 impl Repairs {
@@ -52,21 +55,32 @@ impl Repairs {
         }
     }
 
-    /// Returns a repair that is due: a full one, or else the one that has waited longest.
-    /// `is_lagging`: this node is receiving a backlog.
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, now: Duration) {
+        self.pending.remove(&link.id);
+        let is_broken = matches!(reason, CloseReason::Disconnected | CloseReason::TimedOut);
+        if is_broken && link.tag().is_some() && link.short.is_some() {
+            self.forced_at.get_or_insert(now + REPAIR_DELAY);
+        }
+    }
+
+    /// Returns a repair that is due. `is_lagging`: this node is receiving a backlog.
     pub(super) fn next(
         &mut self,
         links: &Links,
         is_lagging: bool,
         now: Duration,
     ) -> Option<(LinkId, Weight)> {
-        self.pending.retain(|id, _| links.get(*id).is_some());
         for link in links.iter().filter(|link| link.has_backlog()) {
             self.pending.entry(link.id).and_modify(|repair| repair.busy_at = now);
         }
+        let is_forced = self.forced_at.take_if(|at| *at <= now).is_some() && is_lagging;
         let all = links.iter().filter_map(|link| Some((link, *self.pending.get(&link.id)?)));
-        let due = all.filter(|(link, repair)| self.due_at(link, *repair, is_lagging) <= now);
-        let (link, repair) = due.min_by_key(|(_, it)| (it.weight != Weight::Full, it.since))?;
+        let due = all.filter(|(link, it)| is_forced || self.due_at(link, *it, is_lagging) <= now);
+        // A round with the sender of a backlog would have to wait for all of it.
+        let order = |(link, repair): &(&Link, Repair)| {
+            (link.is_receiving(), repair.weight != Weight::Full, repair.since)
+        };
+        let (link, repair) = due.min_by_key(order)?;
         self.pending.remove(&link.id);
         self.started_at = Some(now);
         Some((link.id, if is_lagging { Weight::Full } else { repair.weight }))

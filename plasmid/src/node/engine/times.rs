@@ -71,9 +71,15 @@ pub(super) const REPAIR_DELAY: Duration = scale(TICK, 2, 1);
 /// The longest time for which a repair waits for a backlog.
 pub(super) const MAX_REPAIR_DELAY: Duration = scale(TICK, 300, 1);
 
-/// A transfer counts as a backlog once it has lasted this long. Its receiver then tells its peers,
-/// before the queue makes an answer [`LATE`].
+/// The receiver of a transfer tells its peers once that has lasted this long. That is before the
+/// queue makes an answer [`LATE`].
 pub(super) const QUEUED: Duration = scale(LATE, 2, 3);
+
+/// The receiver rounds its lag up to a multiple of this time, so that it seldom has news.
+pub(super) const LAG_STEP: Duration = scale(TICK, 1, 2);
+
+/// A longer lag shows a backlog. A shorter one can come from a large value on a link with room.
+pub(super) const BACKLOG: Duration = TICK;
 
 /// A link is too slow if its backlog has lasted this long.
 pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
@@ -83,8 +89,8 @@ pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
 /// An answer is late after this long, beyond the usual delays of both ends.
 pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
 
-/// The further time for an answer, if it may wait behind a backlog. The receiver of a backlog shows
-/// that it is alive once a tick.
+/// The most further time for an answer that may wait behind a transfer. The receiver of a transfer
+/// shows that it is alive once a tick.
 pub(super) const BEHIND_BACKLOG: Duration = scale(TICK, 2, 1);
 
 /// One node pings each relay at this interval, and warns the relay's other users if it is late.

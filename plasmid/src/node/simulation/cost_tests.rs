@@ -8,6 +8,7 @@ use fastrand::Rng;
 use crate::node::engine::Purpose;
 use crate::node::simulation::bottleneck::Bottleneck;
 use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 use crate::receipts::quorum::Quorum;
 use crate::sys::fake_disk::FakeDisk;
@@ -340,8 +341,36 @@ fn a_repair_waits_five_minutes_for_a_backlog_that_never_ends() {
 }
 
 #[test]
+fn a_slow_member_does_not_keep_others_from_repairing_a_broken_connection() {
+    for load in [0.2, 1.5] {
+        let life = Life { centre: 3, is_upload: true, value_len: 100_000, load, ..BRANCH };
+        let mut run = Run::new(life, 1);
+        run.work(10 * SECOND);
+        run.cluster.network.cuts.extend([((1, 2), Cut::Drop), ((2, 1), Cut::Drop)]);
+        (0..30).for_each(|key| run.cluster.write_flag(1, &format!("lost {key}"), 10_000));
+        run.cluster.perform_actions(1);
+        run.work(15 * SECOND);
+        assert!((0..30).all(|key| run.cluster.has_flag(2, &format!("lost {key}"))), "{load}");
+        assert_eq!(run.cluster.record.accusations, []);
+    }
+}
+
+#[test]
+fn a_node_is_behind_until_a_long_round_has_ended() {
+    let mut run = Run::new(Life { centre: 1, rate: 250_000, ..BRANCH }, 1);
+    run.cluster.network.cut_off(&[1]);
+    run.write(0, 3_000);
+    run.cluster.advance(15 * SECOND);
+    run.cluster.network.heal();
+    run.cluster.advance(45 * SECOND);
+    assert!(!has_converged(&run.cluster));
+    assert!(run.behind(1) > 35 * SECOND, "{:?}", run.behind(1));
+    assert!(run.problems(1).iter().any(|it| it.contains("too slow")), "{:?}", run.problems(1));
+}
+
+#[test]
 fn each_machine_gets_an_import_once() {
-    for bandwidth in [100_000_000, 500_000] {
+    for bandwidth in [100_000_000, 1_000_000] {
         let mut cluster = Cluster::switched_off(6, 2, 1).settle_in_order((0..12).step_by(2));
         cluster.network.bandwidth = bandwidth;
         cluster.start_visitor(1, "import", Purpose::Delivery);

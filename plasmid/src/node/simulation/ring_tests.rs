@@ -121,35 +121,42 @@ fn a_shortage_of_descriptors_delays_nobody_and_all_report_it_until_it_passes() {
 
 #[test]
 fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_ready() {
-    with_seeds(8, |seed| {
-        let mut cluster = Cluster::switched_off(2, 5, seed);
-        (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
-        let spread = [1, 30, 300][seed as usize % 3];
-        let starts = Vec::from_iter((0..10).map(|_| cluster.rng.u32(..spread)));
-        let mut written = Vec::<(usize, String)>::new();
-        for step in 0..500 {
-            (0..10).filter(|at| starts[*at] == step).for_each(|at| cluster.start(at));
-            cluster.advance(MS);
-            let mut ready = cluster.running();
-            ready.retain(|at| cluster.answer(*at).is_some());
-            let Some(&writer) = ready.get(cluster.rng.usize(..10)) else { continue };
-            let key = step.to_string();
-            cluster.host(writer).expect("a node").set(&key, "own").expect("an open host");
-            cluster.set_flag(writer, &key);
-            written.push((writer, key));
-            for &reader in &ready {
-                let host = cluster.host(reader).expect("a node");
-                for (writer, key) in written.iter().filter(|(at, _)| at / 5 == reader / 5) {
-                    let own = host.get_from(&cluster.nodes[*writer].id, key).expect("a host");
-                    assert!(
-                        own.is_some() && cluster.has_flag(reader, key),
-                        "{writer} to {reader}: {key} at {step}, {starts:?}"
-                    );
-                }
+    with_seeds(8, read_while_nodes_start);
+}
+
+#[test]
+fn the_loopback_address_of_another_machine_hides_no_sibling() {
+    read_while_nodes_start(1_610_233_960);
+}
+
+fn read_while_nodes_start(seed: u64) {
+    let mut cluster = Cluster::switched_off(2, 5, seed);
+    (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
+    let spread = [1, 30, 300][seed as usize % 3];
+    let starts = Vec::from_iter((0..10).map(|_| cluster.rng.u32(..spread)));
+    let mut written = Vec::<(usize, String)>::new();
+    for step in 0..500 {
+        (0..10).filter(|at| starts[*at] == step).for_each(|at| cluster.start(at));
+        cluster.advance(MS);
+        let mut ready = cluster.running();
+        ready.retain(|at| cluster.answer(*at).is_some());
+        let Some(&writer) = ready.get(cluster.rng.usize(..10)) else { continue };
+        let key = step.to_string();
+        cluster.host(writer).expect("a node").set(&key, "own").expect("an open host");
+        cluster.set_flag(writer, &key);
+        written.push((writer, key));
+        for &reader in &ready {
+            let host = cluster.host(reader).expect("a node");
+            for (writer, key) in written.iter().filter(|(at, _)| at / 5 == reader / 5) {
+                let own = host.get_from(&cluster.nodes[*writer].id, key).expect("a host");
+                assert!(
+                    own.is_some() && cluster.has_flag(reader, key),
+                    "{writer} to {reader}: {key} at {step}, {starts:?}"
+                );
             }
         }
-        assert!(written.len() > 50, "{}", written.len());
-    });
+    }
+    assert!(written.len() > 50, "{}", written.len());
 }
 
 #[test]

@@ -52,7 +52,12 @@ impl Scan {
 
     /// Skips the ports of the live members.
     pub(super) fn follow(&mut self, roster: &Roster) {
-        self.known = roster.up().flat_map(|it| &it.addresses).copied().collect();
+        self.known.clear();
+        for member in roster.up() {
+            // A new member of another machine can still publish its own loopback address.
+            let is_its_own = |at: &&SocketAddr| member.is_sibling || !at.ip().is_loopback();
+            self.known.extend(member.addresses.iter().filter(is_its_own));
+        }
         if self.is_shared(roster) {
             self.known.extend(roster.siblings().flat_map(on_loopback));
         }

@@ -12,7 +12,8 @@ use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
-use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
+use crate::node::engine::links::inflow::Inflow;
+use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -133,14 +134,13 @@ pub(crate) struct Link {
     pub(crate) received: Option<(Duration, Duration)>,
     /// The last time at which a long message was under way.
     pub(crate) bulk_at: Duration,
-    /// Whether this node has sent a long push.
-    pub(crate) has_pushed_bulk: bool,
-    /// The time since which the peer has had more to send than has arrived.
-    queued_since: Option<Duration>,
+    /// The last time at which this node has sent a long push.
+    pub(crate) bulk_pushed_at: Option<Duration>,
+    inflow: Inflow,
 }
 
 impl Link {
-    pub(super) const fn new(
+    pub(super) fn new(
         id: LinkId,
         endpoint: Endpoint,
         (address, ends): (SocketAddr, Ends),
@@ -170,8 +170,8 @@ impl Link {
             shown_at: Duration::ZERO,
             received: None,
             bulk_at: Duration::ZERO,
-            has_pushed_bulk: false,
-            queued_since: None,
+            bulk_pushed_at: None,
+            inflow: Inflow::new(),
         }
     }
 
@@ -223,7 +223,22 @@ impl Link {
 
     /// Whether changes wait for this connection, or are on their way to either end on any other.
     pub(crate) fn has_backlog(&self) -> bool {
-        self.endpoint.pusher().is_some_and(Pusher::has_backlog)
+        self.has_more() || self.highest_lag() > BACKLOG
+    }
+
+    /// The time for which changes have been on their way to this node, or to the peer.
+    pub(crate) fn highest_lag(&self) -> Duration {
+        Duration::from_millis(self.endpoint.pusher().map_or(0, Pusher::highest_lag_ms))
+    }
+
+    /// Whether the peer is in the middle of sending changes.
+    pub(crate) const fn is_receiving(&self) -> bool {
+        self.inflow.is_open()
+    }
+
+    /// Whether this node has more changes for the connection than it has sent.
+    pub(crate) fn has_more(&self) -> bool {
+        self.endpoint.pusher().is_some_and(Pusher::has_more)
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {
@@ -278,7 +293,7 @@ impl Link {
     pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
         self.deadline = self.deadline.saturating_add(pause);
         self.asked_at = now.min(self.asked_at + pause);
-        self.queued_since = self.queued_since.map(|since| now.min(since + pause));
+        self.inflow.postpone(pause);
     }
 
     pub(super) const fn hold(&mut self, hold: Hold) {
@@ -429,12 +444,12 @@ impl Link {
             self.shown_at = now;
         }
 
-        let queued_since = *self.queued_since.get_or_insert(now);
-        if queued_since + QUEUED <= now {
-            tell(Sign::Backlog(now - queued_since));
-        }
-        if arrivals.has_message && !self.peer_backlog().has_more {
-            self.queued_since = None;
+        let is_done = self.rounds() > rounds;
+        let has_ended = is_done || arrivals.is_cut;
+        let has_more = self.peer_backlog().has_more;
+        let transfer_age = self.inflow.on_read(arrivals, has_more, !has_ended, now);
+        if transfer_age >= QUEUED {
+            tell(Sign::Backlog(transfer_age));
         }
 
         // Any program can listen on a local port, and must not keep this node from its seeds.
@@ -443,8 +458,6 @@ impl Link {
         if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
             tell(Sign::Download);
         }
-        let is_done = self.rounds() > rounds;
-        let has_ended = is_done || arrivals.is_cut;
         if self.is_outbound() && has_ended {
             self.deadline = Duration::MAX;
         } else if !self.is_outbound() && (has_ended || is_pinged && self.rounds() > 0) {
@@ -473,7 +486,9 @@ impl Link {
         let round = self.endpoint.transmit()?;
         let has_more = self.endpoint.push(wants)?;
         let mut bytes = self.endpoint.transmit()?;
-        self.has_pushed_bulk |= bytes.len() >= BULK_BYTES;
+        if bytes.len() >= BULK_BYTES {
+            self.bulk_pushed_at = Some(now);
+        }
         if !round.is_empty() {
             (self.message_at, self.message_len) = (now, round.len());
             bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };

@@ -1,0 +1,63 @@
+//! Measures for how long a connection has been busy with the changes of its peer.
+
+use std::time::Duration;
+
+use crate::wait::delivery::Arrivals;
+
+/// A pause of up to this part of the last message's time does not end a transfer. On a full link,
+/// the packets of other connections come in between.
+const PAUSE_PARTS: u32 = 4;
+
+#[derive(Debug, Default)]
+pub(super) struct Inflow {
+    /// The start of the current transfer.
+    since: Duration,
+    /// The time of the first bytes after the last complete message.
+    message_at: Option<Duration>,
+    /// The time at which the transfer ends without further bytes. `None` while more must come.
+    ends_at: Option<Duration>,
+    /// Whether the last message of a round has brought changes, and that round goes on.
+    is_fetching: bool,
+}
+
+impl Inflow {
+    pub(super) fn new() -> Self {
+        Inflow { ends_at: Some(Duration::ZERO), ..Inflow::default() }
+    }
+
+    /// Whether the peer has sent only a part of what it has.
+    pub(super) const fn is_open(&self) -> bool {
+        self.ends_at.is_none()
+    }
+
+    /// Records a read, and returns the age of its transfer. `has_more`: the peer has said that it
+    /// has more to push. `is_in_round`: a round goes on after this read.
+    pub(super) fn on_read(
+        &mut self,
+        arrivals: Arrivals,
+        has_more: bool,
+        is_in_round: bool,
+        now: Duration,
+    ) -> Duration {
+        if self.ends_at.take().is_some_and(|at| at < now) {
+            self.since = now;
+        }
+        let message_at = *self.message_at.get_or_insert(now);
+        if arrivals.has_round_message {
+            self.is_fetching = arrivals.has_round_news && is_in_round;
+        }
+        if arrivals.has_message {
+            self.message_at = None;
+            if !has_more && !self.is_fetching {
+                self.ends_at = Some(now + now.saturating_sub(message_at) / PAUSE_PARTS);
+            }
+        }
+        now.saturating_sub(self.since)
+    }
+
+    /// Leaves out a pause of this process.
+    pub(super) fn postpone(&mut self, pause: Duration) {
+        self.since += pause;
+        self.message_at = None;
+    }
+}
