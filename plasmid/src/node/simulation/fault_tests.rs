@@ -71,6 +71,8 @@ fn nodes_survive_all_faults_without_pushes() {
         with_seeds(seeds, |seed| {
             let mut cluster = Cluster::new(count, 1, seed);
             cluster.network.drops_pushes = true;
+            // The first cards exceed a light round, so each hop waits for a repair.
+            cluster.advance(10 * SECOND);
             survive(cluster.settle(), count / 2, 10)
         });
     }

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use plasmid_core::{Message, MessageKind, Status};
 
+use plasmid_core::MemberState;
+
 use crate::messages::Messages;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
@@ -172,6 +174,8 @@ struct Listener {
     reader: Messages,
     /// The number of the first message that it must get.
     first: usize,
+    /// The members that had failed before it started.
+    failed: Vec<usize>,
 }
 
 /// Each ready process reads, and sends now and then.
@@ -201,7 +205,10 @@ impl Chat {
         let (host, process, first) = (process.host.clone(), process.number, self.sent.len());
         if self.listeners.get(&at).is_none_or(|it| it.process != process) {
             let reader = subscribe(cluster, at);
-            self.listeners.insert(at, Listener { process, reader, first });
+            let has_failed =
+                |it: &usize| cluster.member_state(at, *it) == Some(MemberState::Failed);
+            let failed = (0..cluster.nodes.len()).filter(has_failed).collect();
+            self.listeners.insert(at, Listener { process, reader, first, failed });
         }
         if cluster.rng.u8(..6) == 0 && host.broadcast("topic", first.to_string()).is_ok() {
             self.sent.push(at);
@@ -215,6 +222,12 @@ impl Chat {
         let all = read(&mut listener.reader);
         for (sender, node) in cluster.nodes.iter().enumerate() {
             let got = all.iter().filter(|it| it.sender() == node.id);
+            // This is the loss that no host can detect: a sender ends behind a partition, and the
+            // reader has never known it alive.
+            let has_ended = listener.failed.contains(&sender) && cluster.host(sender).is_none();
+            if has_ended && got.clone().next().is_none() {
+                continue;
+            }
             let (mut next, mut has_gap) = (0, false);
             for number in got.map(number).chain([Some(self.sent.len())]) {
                 let Some(number) = number else {

@@ -138,8 +138,8 @@ impl Losses {
     pub(super) fn on_lost(&mut self, member: Tag, now: Duration) {
         let path = self.path(member);
         // TCP can deliver the last bytes of a dead process after its address has refused.
-        path.blocked_since.take_if(|since| now < *since + PROMPT);
-        path.trouble.note(Cause::Closed, now);
+        let has_refused = path.blocked_since.take_if(|since| now < *since + PROMPT).is_some();
+        path.trouble.note(if has_refused { Cause::Refused } else { Cause::Closed }, now);
     }
 
     /// Records the unannounced end of a connection. `is_expected` means that nobody has heard the
