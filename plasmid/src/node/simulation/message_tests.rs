@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::{Message, MessageKind, Status};
-
-use plasmid_core::MemberState;
+use plasmid_core::{MemberState, Message, MessageKind, Status};
 
 use crate::messages::Messages;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
