@@ -567,12 +567,12 @@ impl Gossiper {
 impl Pusher {
     /// Whether some changes of the host have been neither pushed nor skipped.
     pub fn has_changes(&self, host: &Host) -> bool {
-        self.is_behind(&host.data)
+        self.cursor.is_behind(&host.data)
     }
 
     /// Passes over all changes so far, except those of the host's own map.
     pub fn skip(&mut self, host: &Host) {
-        self.skip_outbox(&host.data);
+        self.cursor.skip_outbox(&host.data);
     }
 }
 

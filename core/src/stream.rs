@@ -11,12 +11,12 @@
 //! push is only a shortcut. If one is lost or cannot be applied, a round delivers its updates.
 //!
 //! 1. [`outbox`](crate::data::outbox) records which shared keys and copies have changed.
-//! 2. [`pusher`] tracks how far one stream has got, and builds its next push, with the
-//!    [`changes`] that fit.
+//! 2. [`cursor`] tracks how far one stream has got, and [`pusher`] builds its next push.
 //! 3. [`control`](crate::control) lists what else nodes tell each other in a push.
 //! 4. [`fanout`] builds and applies the pushes that many hosts read.
 
 pub(crate) mod changes;
+pub(crate) mod cursor;
 mod endpoint;
 pub(crate) mod fanout;
 pub(crate) mod frame;

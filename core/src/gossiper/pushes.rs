@@ -18,7 +18,7 @@ use crate::gossiper::outlet::Outlet;
 use crate::gossiper::partners;
 use crate::maps::log::scan::Quota;
 use crate::stream::changes::{SentCopies, put_outbox, put_own};
-use crate::stream::pusher::Mark;
+use crate::stream::cursor::Mark;
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};

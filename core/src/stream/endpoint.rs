@@ -116,7 +116,7 @@ impl Endpoint {
     pub(super) fn start_round(&mut self, syn: Vec<u8>) {
         (self.session.asked, self.expected) = (None, Some(Kind::SynAck));
         if let Some(pusher) = &mut self.pusher {
-            pusher.on_round_started();
+            pusher.cursor.on_round_started();
         }
         self.queue(&syn);
     }
@@ -136,7 +136,7 @@ impl Endpoint {
         if self.error.is_some() {
             return;
         }
-        pusher.observe(data);
+        pusher.cursor.observe(data);
         if !self.outbound.is_empty() {
             return;
         }
@@ -226,7 +226,7 @@ impl Endpoint {
             }
             pusher.is_peer_sealing = frame.first() == Some(&SEALED);
             if expected == Some(Kind::Syn) {
-                pusher.on_round_started();
+                pusher.cursor.on_round_started();
             }
         }
         self.session.is_pull |= answer.features.is_read_only;
@@ -246,8 +246,10 @@ impl Endpoint {
             self.expected = Some(Kind::Ack);
         } else {
             self.completed_rounds += 1;
-            if let Some(pusher) = &mut self.pusher {
-                pusher.on_round_completed();
+            if let Some(pusher) = &mut self.pusher
+                && pusher.is_agreed()
+            {
+                pusher.cursor.on_round_completed();
             }
             self.end_round();
         }

@@ -9,7 +9,8 @@ use crate::host::Host;
 use crate::host::steps::Applied;
 use crate::round::context::Context;
 use crate::round::terms::{Pushes, StreamTerms, Terms};
-use crate::stream::pusher::{LARGEST_UPDATE, Pusher};
+use crate::stream::cursor::LARGEST_UPDATE;
+use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
@@ -39,22 +40,22 @@ impl Fanout {
     pub fn new(host: &mut Host) -> Self {
         let mut pusher = Pusher::new(&mut host.data);
         // A write that did not fit would wait for a round, and be lost if its writer were killed.
-        pusher.quota.bytes = LARGEST_UPDATE;
+        pusher.cursor.quota.bytes = LARGEST_UPDATE;
         pusher.on_features(pusher.offer);
-        pusher.on_round_completed();
+        pusher.cursor.on_round_completed();
         if host.view().own().log.len() <= MAX_REPEATED_BYTES {
-            pusher.repeat_own();
+            pusher.cursor.repeat_own();
         }
-        Fanout { run_from: pusher.own_sent(), pusher }
+        Fanout { run_from: pusher.cursor.own_sent(), pusher }
     }
 
     /// Builds a push with the next changes from the sources that `wants` accepts.
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
-        self.pusher.follow_generation(&host.data);
-        let before = self.pusher.own_sent();
+        self.pusher.cursor.follow_generation(&host.data);
+        let before = self.pusher.cursor.own_sent();
         let push = self.pusher.next(&mut host.data, TERMS, false, &wants);
-        if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
-            self.run_from = self.pusher.own_sent().saturating_sub(1);
+        if self.pusher.cursor.own_from.take().is_none() && self.pusher.cursor.own_sent() != before {
+            self.run_from = self.pusher.cursor.own_sent().saturating_sub(1);
         }
         push
     }
@@ -64,17 +65,18 @@ impl Fanout {
     /// is made to cover all versions since the start of the run.
     #[inline]
     pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
-        self.pusher.own_from = self.pusher.is_sole_rewrite(&host.data).then_some(self.run_from);
-        if let Some(from) = self.pusher.own_from {
+        self.pusher.cursor.own_from =
+            self.pusher.cursor.is_sole_rewrite(&host.data).then_some(self.run_from);
+        if let Some(from) = self.pusher.cursor.own_from {
             return Some(host.generation().rotate_left(32) ^ from);
         }
-        self.pusher.sole_item(&host.data).filter(|it| host.view().copies.at(*it).is_none())
+        self.pusher.cursor.sole_item(&host.data).filter(|it| host.view().copies.at(*it).is_none())
     }
 
     /// Whether changes are left for another push.
     #[inline]
     pub fn has_changes(&self, host: &Host) -> bool {
-        self.pusher.is_behind(&host.data)
+        self.pusher.cursor.is_behind(&host.data)
     }
 
     /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
