@@ -128,7 +128,8 @@ def burst(megabytes: int, zones: int) -> None:
     job.answer()
     figures = load.finish()
     arrivals = load.inboxes[office].delays[job.number]
-    assert figures["complete"] and len(arrivals) == count, "some writes have not arrived"
+    assert figures["complete"], "some steady writes have not arrived"
+    assert len(arrivals) == count, "a part of the burst has not arrived"
     arrived = max(written + delay for written, delay in arrivals.items()) - start
     copies = (carried(office.machine) - before) / ((count + load.count) * value_bytes)
     row(megabytes, zones, copies, arrived / SECOND, needed, figures["longest"] / SECOND)

@@ -186,5 +186,4 @@ def test_a_notice_waits_until_every_worker_has_the_prices(start: Start) -> None:
     wait_until(lambda: prompt("it.load()") == {"tea": 3, "milk": 2})
     assert prompt("it.prices") == {}
     frozen.send_signal(signal.SIGCONT)
-    for worker in prompt, frozen:
-        wait_until(lambda worker=worker: worker("it.prices") == {"tea": 3, "milk": 2})
+    wait_until(lambda: prompt("it.prices") == frozen("it.prices") == {"tea": 3, "milk": 2})

@@ -131,7 +131,8 @@ fn the_loopback_address_of_another_machine_hides_no_sibling() {
 
 fn read_while_nodes_start(seed: u64) {
     let mut cluster = Cluster::switched_off(2, 5, seed);
-    (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
+    cluster.network.delay = MS;
+    cluster.nodes[3].place.is_preferred = seed.is_multiple_of(2);
     let spread = [1, 30, 300][seed as usize % 3];
     let starts = Vec::from_iter((0..10).map(|_| cluster.rng.u32(..spread)));
     let mut written = Vec::<(usize, String)>::new();
