@@ -176,7 +176,8 @@ pub(crate) fn put_part(
 
 /// Appends the write of a shared key, and subtracts it from `free`. Returns whether it fits.
 pub(crate) fn put_shared(out: &mut Vec<u8>, key: &SharedKey<'_>, free: &mut Quota) -> bool {
-    let (start, entry) = (out.len(), key.bytes);
+    let start = out.len();
+    let entry = key.bytes;
     if entry.len() > free.bytes {
         return false;
     }
