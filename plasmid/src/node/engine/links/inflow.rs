@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::wait::delivery::Arrivals;
 
-/// A pause of up to this part of the last message's time does not end a transfer. On a full link,
-/// the packets of other connections come in between.
+/// The time that the last message took, divided by this number, is the longest pause within a
+/// transfer. Pauses occur on a full link, where the packets of other connections come in between.
 const PAUSE_PARTS: u32 = 4;
 
 #[derive(Debug, Default)]

@@ -24,7 +24,7 @@ const MIN_SPEED: usize = 4_000;
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
 
-/// So many bytes are more than the usual traffic.
+/// The size from which one read or write of a connection counts as a bulk transfer.
 const BULK_BYTES: usize = MESSAGE_BYTES / 4;
 
 /// A reason for which a connection sends nothing.
