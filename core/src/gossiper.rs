@@ -580,8 +580,13 @@ impl Gossiper {
     }
 
     fn pulls(&self) -> Running<'_> {
-        let is_ready = self.is_ready();
-        Running { calls: &self.calls, catch_up: &self.catch_up, is_ready, now: self.now }
+        Running {
+            pace: self.pace,
+            calls: &self.calls,
+            catch_up: &self.catch_up,
+            is_ready: self.is_ready(),
+            now: self.now,
+        }
     }
 
     /// Plans another round with the sender of a message.
@@ -600,10 +605,8 @@ impl Gossiper {
         if self.pace.bytes_per_second > 0 && self.calls.awaits_updates() {
             return;
         }
-        let is_ready = self.is_ready();
-        let running =
-            Running { calls: &self.calls, catch_up: &self.catch_up, is_ready, now: self.now };
-        if let Some(callee) = self.waiting.take_next(&running) {
+        if let Some(at) = self.waiting.first_admitted(&self.pulls()) {
+            let callee = self.waiting.take(at);
             self.call(callee, Purpose::Pull);
         }
     }
@@ -639,9 +642,7 @@ impl Gossiper {
         self.update_readiness(host, is_round_due);
         self.push(&mut host.data);
         self.caller().send_attempts(host);
-        if !self.is_ready() {
-            self.catch_up.end_needless_pull(host, &mut self.outlet, self.now);
-        }
+        self.catch_up.end_needless_pull(host, &mut self.outlet, self.now);
         let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
         // A relay delays its push until a pull ends, and `transmit` may just have ended one.

@@ -183,7 +183,7 @@ impl CatchUp {
     }
 
     /// Closes the newest pull if the one before it is at least half as fast. That one has only been
-    /// stalled for a moment, and both would bring the same state.
+    /// stalled for a moment, or by this host's own link. Both would bring the same state.
     pub(super) fn end_needless_pull(&mut self, host: &mut Host, outlet: &mut Outlet, now: u64) {
         let delays_ms = Vec::from_iter(self.pull_delays_ms(now));
         if let [.., earlier_ms, newest_ms] = delays_ms[..]

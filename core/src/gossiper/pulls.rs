@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::gossiper::arrival::Arrival;
 use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
 use crate::gossiper::catch_up::CatchUp;
-use crate::gossiper::config::Pace;
+use crate::gossiper::config::{Pace, transfer_ms};
 use crate::gossiper::members::Members;
 use crate::round::packing::MAX_AMPLIFICATION;
 use crate::wire::short::ShortId;
@@ -47,6 +47,7 @@ pub(super) fn repeat(arrival: &Arrival<'_>, members: &Members, pace: &Pace) -> R
 
 /// The pulls that are under way, in datagrams or on channels.
 pub(super) struct Running<'a> {
+    pub(super) pace: Pace,
     pub(super) calls: &'a Calls,
     pub(super) catch_up: &'a CatchUp,
     pub(super) is_ready: bool,
@@ -59,6 +60,8 @@ impl Running<'_> {
         let calls = self.calls.pull_delays_ms(self.now);
         let delays_ms = Vec::from_iter(calls.chain(self.catch_up.pull_delays_ms(self.now)));
         let trips = if self.is_ready { SLOW_TRIPS } else { SLOW_TRIPS_WHILE_LOADING };
+        // This host's own link delays each pull alike, by a full datagram in each direction.
+        let trip_ms = trip_ms + 2 * transfer_ms(self.pace.budget, self.pace.bytes_per_second);
         delays_ms.len() < MAX_PULLS
             && delays_ms.iter().all(|ms| *ms > trips * trip_ms + SLOW_MARGIN_MS)
             && !peer.is_some_and(|peer| self.catch_up.is_receiving_from(peer))
@@ -99,9 +102,12 @@ impl Waiting {
         self.0.iter().any(|it| it.has_news)
     }
 
-    /// Takes the first peer from which a pull may start.
-    pub(super) fn take_next(&mut self, running: &Running<'_>) -> Option<Callee> {
-        let at = self.0.iter().position(|it| running.admit(it.callee.member, it.trip_ms))?;
-        Some(self.0.remove(at).callee)
+    /// The position of the first peer from which a pull may start.
+    pub(super) fn first_admitted(&self, running: &Running<'_>) -> Option<usize> {
+        self.0.iter().position(|it| running.admit(it.callee.member, it.trip_ms))
+    }
+
+    pub(super) fn take(&mut self, at: usize) -> Callee {
+        self.0.remove(at).callee
     }
 }
