@@ -349,8 +349,9 @@ impl Gossiper {
     fn tick(&mut self, host: &mut Host, now: Duration) {
         let Some(step) = self.clock.advance(now) else { return };
         if step.ends_pause {
-            // The peers have given up their channels to this host.
+            // The peers have given up their channels to this host, and their calls.
             self.catch_up.clear();
+            self.outlet.clear();
         }
         self.now += step.ms;
         self.outlet.on_time(step.ms);

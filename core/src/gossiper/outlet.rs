@@ -73,6 +73,11 @@ impl Outlet {
         }
     }
 
+    pub(super) fn clear(&mut self) {
+        self.queue.clear();
+        self.queued_bytes = 0;
+    }
+
     /// The time until the next datagram may leave, if there is one.
     pub(super) fn wait_ms(&self) -> Option<u64> {
         if self.queue.is_empty() {

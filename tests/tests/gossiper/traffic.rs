@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, LocalState, Secret};
-use plasmid_tests::datagrams::name;
+use plasmid_core::{Config, Gossiper, Host, LocalState, Secret};
+use plasmid_tests::datagrams::{self, name};
 
 use super::{cluster, cluster_with, fill, has_failed, join, seeds, set, stay_alive};
 
@@ -197,4 +197,26 @@ fn fast_members_never_overrun_a_slow_one() {
         assert!(rate <= 1_100, "{rate} bytes a second");
         assert!(len > 16 || lag <= 15, "{lag} seconds");
     });
+}
+
+/// Such a datagram could carry a message that has long expired.
+#[test]
+fn a_queued_datagram_does_not_outlast_a_pause() {
+    let net = &mut cluster(1, 4);
+    let member = &mut net.processes[0];
+    let gossiper = member.gossiper.as_mut().expect("a gossiper");
+    let now = Duration::from_millis(net.now_ms);
+    for at in 0..4 {
+        // The answers to these rounds wait in the queue.
+        let process = datagrams::process(100 + at, net.now_ms);
+        let mut stranger = Host::new(&name(100 + at), process, Config::default()).expect("a host");
+        let mut other =
+            Gossiper::new(&mut stranger, datagrams::options(100 + at)).expect("options");
+        let (_, syn) = other.transmit(&mut stranger, now).expect("a call to the seed");
+        gossiper.receive(&mut member.host, &syn, &name(100 + at), now).expect("a valid round");
+    }
+    let later = now + Duration::from_secs(60);
+    while let Some((address, _)) = gossiper.transmit(&mut member.host, later) {
+        assert!((0..4).any(|at| address == name(at)), "a late answer");
+    }
 }
