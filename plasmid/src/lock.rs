@@ -22,8 +22,7 @@ use plasmid_core::Host;
 
 use crate::error::Error;
 use crate::lock::listeners::Listeners;
-use crate::process::forks;
-use crate::sys::{Bell, Flag, Sleep};
+use crate::sys::{Bell, Flag, Sleep, forks};
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
 /// shared memory. A writer wakes the others with a signal, the *bell*.

@@ -1,6 +1,5 @@
 //! Process identity and fork detection.
 
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use plasmid_core::Process;
@@ -41,10 +40,6 @@ pub(crate) fn random() -> Result<u64, Error> {
     Ok(u64::from_ne_bytes(bytes))
 }
 
-/// A counter that is incremented in the child of each fork. Comparing it detects a fork much faster
-/// than calling `getpid`.
-static FORKS: AtomicU64 = AtomicU64::new(0);
-
 /// Notifies the library that this process is the child of a fork.
 ///
 /// Inherited hosts then refuse writes with [`Error::Forked`], because two processes with one id
@@ -54,14 +49,7 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 /// Call this in the child of every fork, before any host is used. The C library and the Python
 /// package do so automatically.
 pub fn was_forked() {
-    FORKS.fetch_add(1, Ordering::Relaxed);
-    sys::fork::close_all();
-}
-
-/// The number of forks so far. It differs between a process and its child.
-#[inline]
-pub(crate) fn forks() -> u64 {
-    FORKS.load(Ordering::Relaxed)
+    sys::on_fork();
 }
 
 #[cfg(test)]

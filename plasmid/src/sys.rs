@@ -6,9 +6,11 @@
 //! |---|---|---|---|
 //! | clocks, entropy, environment, checksum, compression | `native` | `native` | `wasm` |
 //! | `Flag`, which wakes a thread | `unix` | `windows` | `wasm` |
-//! | `files` and `fork` | `unix` | `portable` | `portable` |
+//! | `files` | `unix` | `portable` | `portable` |
 //! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
+//!
+//! Each descriptor that outlasts a call is [`Owned`], which knows about forks.
 //!
 //! The store reaches `files` through the interface in [`file_system`].
 //!
@@ -29,6 +31,7 @@ pub(crate) mod file_system;
 mod native;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) mod no_memory;
+mod owned;
 #[cfg(not(unix))]
 mod portable;
 pub(crate) mod real_files;
@@ -44,6 +47,7 @@ mod windows;
 pub(crate) use self::native::*;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) use self::no_memory as memory;
+pub(crate) use self::owned::{Owned, forks, on_fork};
 #[cfg(not(unix))]
 pub(crate) use self::portable::*;
 #[cfg(unix)]

@@ -46,6 +46,9 @@ fn a_child_only_reads_the_hosts_of_its_parent() {
     }
     parents[1].tick().expect("a working disk");
 
+    #[cfg(unix)]
+    let descriptor = std::os::fd::AsRawFd::as_raw_fd(&news[0]);
+
     plasmid::was_forked();
     for ((host, stream), news) in parents.iter().zip(&mut streams).zip(&news) {
         assert_eq!(host.get("k"), Ok(Some(b"v".to_vec())));
@@ -67,6 +70,9 @@ fn a_child_only_reads_the_hosts_of_its_parent() {
     // Dropping the host in the child must not close the parent's file. A relaxed host starts a new
     // generation only if its file was not closed, so check the generation.
     drop((parents, streams, news));
+    // A daemon may have opened a file of its own under that number.
+    #[cfg(unix)]
+    assert!(fs::metadata(format!("/dev/fd/{descriptor}")).is_ok(), "the child has closed it");
     let host = open(2);
     assert_eq!(host.get("k"), Ok(Some(b"v".to_vec())));
     assert!(host.view().expect("a host").generation() > 1);

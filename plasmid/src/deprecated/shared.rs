@@ -7,7 +7,8 @@ use plasmid_core::{Host, Turns, View, persist};
 
 use crate::deprecated::store::{DurableState, StoreError};
 use crate::error::Error;
-use crate::process::{forks, was_forked};
+use crate::process::was_forked;
+use crate::sys::forks;
 
 /// The reason why a call on a [`SharedHost`] failed.
 #[deprecated(note = "use `plasmid::Error`")]

@@ -2,7 +2,6 @@
 //! It makes no decisions.
 
 pub(crate) mod address_file;
-pub(crate) mod close_on_fork;
 pub(crate) mod listen;
 mod listeners;
 pub(crate) mod look_up;

@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use crate::sys::file_system::{Access, File, FileSystem, FreeSpace, OpenFile, Rights, Stat};
-use crate::sys::fork::Registration;
+use crate::sys::owned::Owned;
 use crate::sys::{NO_ENTROPY, files, fill_random, wall_clock};
 
 /// The number of symbolic links that Linux follows in one path.
@@ -43,7 +43,7 @@ impl FileSystem for RealFiles {
         }
         // Nobody locks such files (state and address files), so a forked child may keep them open.
         if matches!(rights, Rights::Like(_)) {
-            return Ok(HeldFile::with(None, file));
+            return Ok(HeldFile::with(Owned::left_on_fork(file)));
         }
         Ok(HeldFile::boxed(file))
     }
@@ -147,35 +147,22 @@ fn metadata_if_any(path: &Path) -> io::Result<Option<Metadata>> {
 /// A lock by `flock` lasts while any process has the descriptor. So a forked child closes its copy.
 #[derive(Debug)]
 struct HeldFile {
-    /// Declared before `file`, so that it is dropped first.
-    registration: Option<Registration>,
-    /// `None` only while it is dropped.
-    file: Option<fs::File>,
+    file: Owned<fs::File>,
     /// The id of the process that has opened the file.
     process: u32,
 }
 
 impl HeldFile {
     fn boxed(file: fs::File) -> File {
-        HeldFile::with(Some(Registration::new(&file)), file)
+        HeldFile::with(Owned::closed_on_fork(file))
     }
 
-    fn with(registration: Option<Registration>, file: fs::File) -> File {
-        Box::new(HeldFile { registration, file: Some(file), process: std::process::id() })
-    }
-
-    /// Fails in a forked child, where the number of the descriptor can belong to another file.
-    fn file(&self) -> io::Result<&fs::File> {
-        match &self.file {
-            Some(file) if !self.registration.as_ref().is_some_and(Registration::is_closed) => {
-                Ok(file)
-            }
-            _ => Err(io::Error::other("the file belongs to the parent process")),
-        }
+    fn with(file: Owned<fs::File>) -> File {
+        Box::new(HeldFile { file, process: std::process::id() })
     }
 
     fn seek(&self, to: SeekFrom) -> io::Result<&fs::File> {
-        let mut file = self.file()?;
+        let mut file = self.file.get()?;
         file.seek(to)?;
         Ok(file)
     }
@@ -187,7 +174,7 @@ impl OpenFile for HeldFile {
     }
 
     fn write_at(&self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        files::write_all_at(self.file()?, at, bytes)
+        files::write_all_at(self.file.get()?, at, bytes)
     }
 
     fn append(&self, bytes: &[u8]) -> io::Result<()> {
@@ -195,31 +182,31 @@ impl OpenFile for HeldFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file()?.set_len(len)
+        self.file.get()?.set_len(len)
     }
 
     fn sync(&self) -> io::Result<()> {
-        files::sync(self.file()?)
+        files::sync(self.file.get()?)
     }
 
     fn sync_name(&self, directory: &Path) -> io::Result<()> {
-        files::sync_name(self.file()?, directory)
+        files::sync_name(self.file.get()?, directory)
     }
 
     fn stat(&self) -> io::Result<Stat> {
-        files::stat(self.file()?)
+        files::stat(self.file.get()?)
     }
 
     fn birth(&self) -> Option<u64> {
-        files::birth(self.file().ok()?)
+        files::birth(self.file.get().ok()?)
     }
 
     fn claim(&self) -> io::Result<()> {
-        files::claim(self.file()?)
+        files::claim(self.file.get()?)
     }
 
     fn try_lock(&self) -> io::Result<()> {
-        Ok(self.file()?.try_lock()?)
+        Ok(self.file.get()?.try_lock()?)
     }
 }
 
@@ -227,11 +214,8 @@ impl OpenFile for HeldFile {
 /// has the descriptor. A child must not unlock, because that would release its parent's lock.
 impl Drop for HeldFile {
     fn drop(&mut self) {
-        if let Some(registration) = &self.registration {
-            registration.forget_if_closed(&mut self.file);
-        }
         if self.process == std::process::id()
-            && let Some(file) = &self.file
+            && let Ok(file) = self.file.get()
         {
             let _ = file.unlock();
         }

@@ -2,7 +2,6 @@
 
 pub(crate) mod files;
 mod flag;
-pub(crate) mod fork;
 #[cfg(all(feature = "node", target_os = "linux"))]
 mod mapping;
 #[cfg(all(feature = "node", target_os = "linux"))]

@@ -5,16 +5,16 @@ use std::io::{self, ErrorKind};
 use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 
-use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::listen;
+use crate::sys::Owned;
 
 /// No connection has this id.
 pub(super) const LISTENER: Token = Token(0);
 
 #[derive(Debug)]
 pub(super) struct Listeners {
-    own: Option<CloseOnFork<TcpListener>>,
-    borrowed: Option<CloseOnFork<TcpListener>>,
+    own: Option<Owned<TcpListener>>,
+    borrowed: Option<Owned<TcpListener>>,
 }
 
 impl Listeners {
@@ -49,8 +49,8 @@ impl Listeners {
 fn register(
     listener: std::net::TcpListener,
     registry: &Registry,
-) -> io::Result<CloseOnFork<TcpListener>> {
-    let mut listener = CloseOnFork::new(TcpListener::from_std(listener));
+) -> io::Result<Owned<TcpListener>> {
+    let mut listener = Owned::closed_on_fork(TcpListener::from_std(listener));
     registry.register(&mut *listener, LISTENER, Interest::READABLE)?;
     Ok(listener)
 }

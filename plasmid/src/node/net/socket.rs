@@ -8,7 +8,7 @@ use mio::{Interest, Registry, Token};
 use socket2::SockRef;
 
 use crate::node::engine::io::{Ends, KEEP_ALIVE};
-use crate::node::net::close_on_fork::CloseOnFork;
+use crate::sys::Owned;
 use crate::sys::net::{keep_alive, limit_unsent};
 
 /// The bytes that may wait in the kernel for each direction. The limit is low, because a buffered
@@ -18,7 +18,7 @@ const BUFFER_BYTES: usize = 128 << 10;
 
 #[derive(Debug)]
 pub(super) struct Socket {
-    tcp: CloseOnFork<TcpStream>,
+    tcp: Owned<TcpStream>,
     /// Whether the TCP handshake is in progress.
     is_connecting: bool,
     /// The bytes to write, and the number of them that are written.
@@ -40,7 +40,7 @@ impl Socket {
         token: Token,
         is_connecting: bool,
     ) -> io::Result<Self> {
-        let mut tcp = CloseOnFork::new(tcp);
+        let mut tcp = Owned::closed_on_fork(tcp);
         registry.register(&mut *tcp, token, Interest::READABLE | Interest::WRITABLE)?;
         let socket = Socket { tcp, is_connecting, unsent: (Vec::new(), 0) };
         if !is_connecting {

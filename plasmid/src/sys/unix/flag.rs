@@ -8,10 +8,12 @@ use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 
+use crate::sys::owned::Owned;
+
 #[derive(Debug)]
 pub(crate) struct Flag {
-    reader: PipeReader,
-    writer: PipeWriter,
+    reader: Owned<PipeReader>,
+    writer: Owned<PipeWriter>,
 }
 
 impl Flag {
@@ -20,24 +22,24 @@ impl Flag {
         for end in [reader.as_fd(), writer.as_fd()] {
             fcntl(end, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
         }
-        Ok(Flag { reader, writer })
+        Ok(Flag { reader: Owned::left_on_fork(reader), writer: Owned::left_on_fork(writer) })
     }
 
     pub(crate) fn wake(&self) {
         // If the pipe is full, it is readable already.
-        let _ = (&self.writer).write(&[1]);
+        let _ = (&*self.writer).write(&[1]);
     }
 
     /// Makes the poll of `registry` report `token` whenever the flag is woken.
     #[cfg(feature = "node")]
     pub(crate) fn register(&self, registry: &mio::Registry, token: mio::Token) -> io::Result<()> {
-        let descriptor = std::os::fd::AsRawFd::as_raw_fd(&self.reader);
+        let descriptor = std::os::fd::AsRawFd::as_raw_fd(&*self.reader);
         registry.register(&mut mio::unix::SourceFd(&descriptor), token, mio::Interest::READABLE)
     }
 
     pub(crate) fn take(&self) -> bool {
         let (mut is_woken, mut bytes) = (false, [0; 64]);
-        while let Ok(len @ 1..) = (&self.reader).read(&mut bytes) {
+        while let Ok(len @ 1..) = (&*self.reader).read(&mut bytes) {
             is_woken = true;
             if len < bytes.len() {
                 // The pipe is empty now.

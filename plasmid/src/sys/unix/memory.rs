@@ -22,9 +22,9 @@ use rustix::net::{
 };
 
 use super::flag::Flag;
-use super::fork::Registration;
 pub(crate) use super::mapping::Mapping;
 use super::mapping::failed;
+use crate::sys::owned::Owned;
 use crate::sys::wakeup::{Bell, Sleep};
 
 pub(crate) const IS_AVAILABLE: bool = true;
@@ -36,15 +36,14 @@ const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(4));
 /// threads of all nodes.
 #[derive(Debug)]
 pub(crate) struct Segment {
-    _closed_on_fork: [Registration; 4],
-    file: OwnedFd,
+    file: Owned<OwnedFd>,
     /// Nobody reads the two eventfds. They are polled edge-triggered, so each write is a new event.
-    bell: OwnedFd,
-    alarm: OwnedFd,
+    bell: Owned<OwnedFd>,
+    alarm: Owned<OwnedFd>,
     /// A socket bound to the segment's name, so `create` finds the name taken while it is in use.
-    claim: OwnedFd,
+    claim: Owned<OwnedFd>,
     /// The poll in which the readers of this process wait for the bell, once one has done so.
-    readers: OnceLock<Option<(Registration, OwnedFd)>>,
+    readers: OnceLock<Option<Owned<OwnedFd>>>,
     /// The last failure of any thread to signal or await the bell or the alarm.
     failure: Mutex<Option<io::Error>>,
 }
@@ -76,17 +75,8 @@ impl Segment {
     }
 
     fn new(descriptors: [OwnedFd; 4]) -> Self {
-        let _closed_on_fork = descriptors.each_ref().map(Registration::new);
-        let [file, bell, alarm, claim] = descriptors;
-        Segment {
-            _closed_on_fork,
-            file,
-            bell,
-            alarm,
-            claim,
-            readers: OnceLock::new(),
-            failure: Mutex::default(),
-        }
+        let [file, bell, alarm, claim] = descriptors.map(Owned::closed_on_fork);
+        Segment { file, bell, alarm, claim, readers: OnceLock::new(), failure: Mutex::default() }
     }
 
     pub(crate) fn take_failure(&self) -> Option<io::Error> {
@@ -122,7 +112,7 @@ impl Segment {
 
     pub(crate) fn ring(&self, bell: Bell) {
         let counter = if bell == Bell::Alarm { &self.alarm } else { &self.bell };
-        self.check("write", rustix::io::write(counter, &1_u64.to_ne_bytes()));
+        self.check("write", rustix::io::write(counter.as_fd(), &1_u64.to_ne_bytes()));
     }
 
     /// Forgets the earlier rings of the bell, and asks `has_news`. If that says no, blocks until
@@ -133,8 +123,8 @@ impl Segment {
         timeout: Option<Duration>,
         has_news: impl FnOnce() -> bool,
     ) -> Option<Sleep> {
-        let (_, readers) =
-            self.readers.get_or_init(|| self.check("epoll", self.new_poll())).as_ref()?;
+        let readers =
+            self.readers.get_or_init(|| self.check("epoll", self.new_poll())).as_deref()?;
         let (events, no_time) = (&mut [MaybeUninit::uninit()], Timespec::default());
         self.check("epoll_pwait", epoll::wait(readers, events, Some(&no_time)))?;
         if has_news() {
@@ -153,10 +143,10 @@ impl Segment {
         })
     }
 
-    fn new_poll(&self) -> rustix::io::Result<(Registration, OwnedFd)> {
+    fn new_poll(&self) -> rustix::io::Result<Owned<OwnedFd>> {
         let poll = epoll::create(CreateFlags::CLOEXEC)?;
-        epoll::add(&poll, &self.bell, EventData::new_u64(0), EventFlags::IN | EventFlags::ET)?;
-        Ok((Registration::new(&poll), poll))
+        epoll::add(&poll, &*self.bell, EventData::new_u64(0), EventFlags::IN | EventFlags::ET)?;
+        Ok(Owned::closed_on_fork(poll))
     }
 }
 
@@ -166,8 +156,7 @@ type Datagram = ([u64; 2], Option<io::Result<Segment>>);
 /// A Unix socket with an abstract name. Its datagrams have two numbers, and perhaps a segment.
 #[derive(Debug)]
 pub(crate) struct Door {
-    _closed_on_fork: Registration,
-    socket: OwnedFd,
+    socket: Owned<OwnedFd>,
 }
 
 impl Door {
@@ -177,7 +166,7 @@ impl Door {
             .map_err(failed("socket"))?;
         rustix::net::bind(&socket, &address(name)?).map_err(failed("bind"))?;
         poll.register(&mut SourceFd(&socket.as_raw_fd()), token, Interest::READABLE)?;
-        let door = Door { _closed_on_fork: Registration::new(&socket), socket };
+        let door = Door { socket: Owned::closed_on_fork(socket) };
         // Send a test datagram to this socket itself, because a sandbox can forbid either call.
         door.send(name, [0; 2], None)?;
         door.receive()?.ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
@@ -192,7 +181,7 @@ impl Door {
         segment: Option<&Segment>,
     ) -> io::Result<()> {
         let descriptors =
-            segment.map(|it| [&it.file, &it.bell, &it.alarm, &it.claim].map(OwnedFd::as_fd));
+            segment.map(|it| [&it.file, &it.bell, &it.alarm, &it.claim].map(|it| it.as_fd()));
         let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
         let mut control = SendAncillaryBuffer::new(&mut space);
         if let Some(descriptors) = &descriptors {
@@ -201,7 +190,7 @@ impl Door {
         let bytes = numbers.map(u64::to_be_bytes);
         let parts = [IoSlice::new(bytes.as_flattened())];
         let result = address(to).and_then(|to| {
-            rustix::net::sendmsg_addr(&self.socket, &to, &parts, &mut control, SendFlags::NOSIGNAL)
+            rustix::net::sendmsg_addr(&*self.socket, &to, &parts, &mut control, SendFlags::NOSIGNAL)
         });
         result.map(drop).map_err(failed("sendmsg"))
     }
@@ -211,15 +200,12 @@ impl Door {
         let (mut bytes, mut space) = ([[0; 8]; 2], [MaybeUninit::uninit(); CONTROL_BYTES]);
         let mut control = RecvAncillaryBuffer::new(&mut space);
         let parts = &mut [IoSliceMut::new(bytes.as_flattened_mut())];
-        let flags = match rustix::net::recvmsg(
-            &self.socket,
-            parts,
-            &mut control,
-            RecvFlags::CMSG_CLOEXEC,
-        ) {
-            Err(Errno::AGAIN) => return Ok(None),
-            result => result.map_err(failed("recvmsg"))?.flags,
-        };
+        let flags =
+            match rustix::net::recvmsg(&*self.socket, parts, &mut control, RecvFlags::CMSG_CLOEXEC)
+            {
+                Err(Errno::AGAIN) => return Ok(None),
+                result => result.map_err(failed("recvmsg"))?.flags,
+            };
         let segment = control.drain().find_map(|message| match message {
             RecvAncillaryMessage::ScmRights(mut all) => {
                 Some(Segment::new([all.next()?, all.next()?, all.next()?, all.next()?]))
@@ -255,7 +241,7 @@ mod tests {
         let mut control = SendAncillaryBuffer::new(&mut space);
         control.push(SendAncillaryMessage::ScmRights(&descriptors));
         let (to, parts) = (address(name)?, [IoSlice::new(&[0; 16])]);
-        rustix::net::sendmsg_addr(&door.socket, &to, &parts, &mut control, SendFlags::empty())?;
+        rustix::net::sendmsg_addr(&*door.socket, &to, &parts, &mut control, SendFlags::empty())?;
         assert!(matches!(door.receive()?, Some((_, Some(Err(_))))));
         Ok(())
     }
