@@ -47,7 +47,8 @@ impl Host {
     /// A host whose file has failed accepts no change until the earlier ones are stored.
     #[inline(never)]
     fn store_earlier_changes(&self) -> Result<(), Error> {
-        if self.inner.committer().is_some_and(Committer::has_failure) {
+        // A commit leaves the failure of its rewrite for the next commit to report.
+        while self.inner.committer().is_some_and(Committer::has_failure) {
             self.with_store(Store::commit)?;
         }
         Ok(())

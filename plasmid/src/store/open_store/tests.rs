@@ -197,3 +197,25 @@ fn an_error_of_the_disk_does_not_hide_that_the_file_is_renamed() {
         assert!(!has_succeeded || volume.stat(Path::new("/state")).is_ok(), "{failing_call}");
     }
 }
+
+/// The first write after a shortage stores the earlier ones, which can make a rewrite due.
+#[test]
+fn a_write_after_a_shortage_names_the_error_of_the_disk() {
+    let mut failures = 0;
+    for failing_call in 0..30 {
+        let disk = FakeDisk::default();
+        let file = FileDisk::open_on(Arc::new(disk.clone()), Path::new("/state"));
+        let state = DurableState::on(file.expect("a free file"));
+        let host = crate::Host::open("a", Config::default(), state).expect("the file opens");
+        host.set("k", vec![1; 100_000]).expect("a working disk");
+        disk.set_free_bytes(Some(0));
+        host.set("k", vec![2; 100_000]).expect_err("a full disk");
+        disk.set_free_bytes(None);
+        disk.fail_in(Some(failing_call));
+        if let Err(error) = host.set("k", "small") {
+            assert!(error.io_kind().is_some(), "call {failing_call}: {error}");
+            failures += 1;
+        }
+    }
+    assert!(failures > 5);
+}
