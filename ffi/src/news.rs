@@ -110,7 +110,8 @@ pub unsafe extern "C" fn plasmid_news_wake(news: *const plasmid_news) -> plasmid
 }
 
 /// Get a file descriptor for `poll` and event loops that becomes readable when the host may have
-/// changed. The notifier owns the descriptor, so do not close it.
+/// changed. The notifier owns the descriptor, so do not close it. The first call opens it, and
+/// fails if the process has too many open files.
 ///
 /// When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
 /// then read all changes. The descriptor is non-blocking, so an event loop can also drain it
@@ -125,7 +126,7 @@ pub unsafe extern "C" fn plasmid_news_fd(
 ) -> plasmid_status {
     from_c!(Ref(news), Out(fd));
     news.get(fd, |it| {
-        sys::descriptor(&it.news).ok_or_else(|| {
+        it.news.descriptor()?.ok_or_else(|| {
             Failure::not_found("this platform has no file descriptors: wait in a thread instead")
         })
     })

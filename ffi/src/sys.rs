@@ -53,20 +53,12 @@ mod without_cancellation {
 #[cfg(unix)]
 mod unix {
     use std::ffi::OsStr;
-    use std::os::fd::AsRawFd;
     use std::os::unix::ffi::OsStrExt;
     use std::sync::Once;
-
-    use plasmid::News;
 
     /// Converts bytes into a string of the operating system. Unix allows any bytes.
     pub(crate) fn os_str(bytes: &[u8]) -> Option<&OsStr> {
         Some(OsStr::from_bytes(bytes))
-    }
-
-    /// Returns the descriptor that is readable while `news` is signalled.
-    pub(crate) fn descriptor(news: &News) -> Option<i32> {
-        Some(news.as_raw_fd())
     }
 
     /// Prints a warning, unless standard error is full or closed. Returns whether it did.
@@ -134,16 +126,9 @@ mod without_unix {
     use std::ffi::OsStr;
     use std::io::Write as _;
 
-    use plasmid::News;
-
     /// Converts bytes into a string of the operating system, if they are UTF-8.
     pub(crate) fn os_str(bytes: &[u8]) -> Option<&OsStr> {
         std::str::from_utf8(bytes).ok().map(OsStr::new)
-    }
-
-    /// There are no file descriptors.
-    pub(crate) const fn descriptor(_: &News) -> Option<i32> {
-        None
     }
 
     /// Prints a warning, and returns whether it did. A pipe cannot be polled, so it can block.

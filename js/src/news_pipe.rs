@@ -21,6 +21,7 @@ pub struct NewsPipe {
 #[napi(catch_unwind)]
 pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
     let news = host.host.news().map_err(js_error)?;
+    news.descriptor().map_err(js_error)?;
     let descriptor = sys::duplicate(&news).map_err(|_| js_error(Error::Descriptors))?;
     Ok(NewsPipe { descriptor, news: Handle::new(Freeable::new(news)) })
 }

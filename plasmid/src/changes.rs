@@ -43,7 +43,7 @@ impl Host {
         let page = |host: &mut plasmid_core::Host| {
             let page = Changes::new(host.changes(cursor, limit, filter));
             if !page.more {
-                self.lock().changes.arm();
+                self.lock().wakeups.arm_readers();
             }
             page
         };
@@ -55,7 +55,8 @@ impl Host {
         let mut writing = self.lock().begin_fresh_write()?;
         let page = page(&mut writing.host);
         self.lock().end_write(writing);
-        self.expect_siblings().map(|()| page)
+        self.lock().wakeups.delegate(self.lock());
+        Ok(page)
     }
 
     /// Like [`changes`](Host::changes), but skips the pages in which `filter` selects nothing. So

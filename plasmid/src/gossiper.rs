@@ -236,7 +236,7 @@ impl Gossiper {
         let (ticket, waiters) = (self.host.waiters().ticket(), self.host.waiters().all());
         let (mut count, mut members) = (0, BTreeSet::new());
         self.host.query(|host, receipts| {
-            for goal in waiters.iter().map(|waiter| &waiter.goal) {
+            for goal in &waiters {
                 count = count.max(goal.confirmations(host, receipts).missing());
                 members.extend(
                     goal.unanswered(host, receipts).iter().map(|id| host.view().short_id(id)),

@@ -5,7 +5,7 @@ mod warnings;
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use plasmid_core::persist;
@@ -20,7 +20,7 @@ use crate::store::committer::Committer;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
-use crate::sys;
+use crate::sys::{self, EndedPipe};
 
 /// One participant's map, and copies of the maps of all other participants.
 ///
@@ -49,6 +49,8 @@ struct Inner {
     /// Whether a node or the program takes the host's warnings.
     keeps_warnings: AtomicBool,
     waiters: Waiters,
+    /// A descriptor that all [`News`](crate::News) of this host keep in reserve.
+    stand_in: Mutex<Weak<EndedPipe>>,
     receipts: Mutex<Receipts>,
     node_parts: NodeParts,
 }
@@ -129,6 +131,7 @@ impl Host {
             refuses_writes: AtomicBool::new(false),
             keeps_warnings: AtomicBool::new(false),
             waiters: Waiters::default(),
+            stand_in: Mutex::default(),
             receipts: Mutex::default(),
             node_parts: NodeParts::default(),
         };
@@ -311,8 +314,7 @@ impl Host {
         self.lock().set_siblings(None);
         let saved = self.node_parts().data_dir().map_or(Ok(()), |dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
-        self.lock().wake();
-        self.waiters().wake();
+        self.lock().wakeups.wake_all();
         result
     }
 
@@ -341,6 +343,10 @@ impl Host {
     /// The pending calls of [`wait_seen`](Host::wait_seen).
     pub(crate) fn waiters(&self) -> &Waiters {
         &self.inner.waiters
+    }
+
+    pub(crate) fn stand_in(&self) -> &Mutex<Weak<EndedPipe>> {
+        &self.inner.stand_in
     }
 
     /// Locks the record of what each peer has confirmed. Lock the host first, if both are needed.

@@ -70,7 +70,7 @@ mod store;
 mod sys;
 mod text_file;
 mod throttle;
-mod waker;
+mod wake;
 
 #[doc(hidden)]
 pub mod deprecated;
@@ -118,6 +118,8 @@ pub use crate::wait::news::News;
 #[doc(hidden)]
 pub use crate::wait::seen::Answers;
 pub use crate::wait::seen::WaitSeen;
+#[doc(hidden)]
+pub use crate::wake::tickets::Tickets;
 pub use crate::watch::{Watch, WatchItem};
 
 #[doc(hidden)]

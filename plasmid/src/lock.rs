@@ -6,8 +6,6 @@
 //! The generic methods are compiled again for each of several hundred closures. So they call the
 //! closure in only one place, and their slow paths are not generic.
 
-pub(crate) mod listeners;
-
 use std::fmt::Debug;
 use std::ops::{Deref, DerefMut};
 use std::panic::RefUnwindSafe;
@@ -21,8 +19,8 @@ use std::time::Duration;
 use plasmid_core::Host;
 
 use crate::error::Error;
-use crate::lock::listeners::Listeners;
-use crate::sys::{Bell, Flag, Sleep, forks};
+use crate::sys::{Bell, Pipe, Sleep, forks};
+use crate::wake::wakeups::{SiblingWrites, Wakeups};
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
 /// shared memory. A writer wakes the others with a signal, the *bell*.
@@ -41,9 +39,9 @@ pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
     /// Makes a sibling's next write ring the bell. Returns whether unread writes exist already.
     fn request_wakeup(&self) -> bool;
 
-    /// Blocks until a sibling writes, `flag` is set, or `timeout` passes. Returns `None` if a
+    /// Blocks until a sibling writes, `pipe` is readable, or `timeout` passes. Returns `None` if a
     /// system call for the wait fails.
-    fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep>;
+    fn sleep(&self, pipe: &Pipe, timeout: Option<Duration>) -> Option<Sleep>;
 }
 
 /// The host and its siblings, which one lock guards.
@@ -77,8 +75,8 @@ impl DerefMut for Guarded {
     }
 }
 
-/// A core host behind a fair read-write lock. Changes to the host go to its siblings, and wake its
-/// listeners.
+/// A core host behind a fair read-write lock. Changes to the host go to its siblings, and to its
+/// [`Wakeups`].
 #[derive(Debug)]
 pub(crate) struct Lock {
     host: RwLock<Guarded>,
@@ -88,15 +86,12 @@ pub(crate) struct Lock {
     waiting_writers: AtomicUsize,
     /// Held by the first waiting thread until it has locked `host`, so that it cannot be overtaken.
     next: Mutex<()>,
-    /// Woken by any change, including those received from peers.
-    pub(crate) changes: Listeners,
-    /// Woken only by local writes.
-    pub(crate) writes: Listeners,
+    pub(crate) wakeups: Wakeups,
     /// The value of [`forks`] when the lock was created. It differs in a forked child.
     forks: u64,
 }
 
-/// The host under the write lock. Pass it to [`Lock::end_write`], which wakes the listeners.
+/// The host under the write lock. Pass it to [`Lock::end_write`], which wakes those who wait.
 pub(crate) struct Writing<'a> {
     pub(crate) host: RwLockWriteGuard<'a, Guarded>,
     /// The host's counts of changes, of local writes and of changes of members, when it was locked.
@@ -120,8 +115,7 @@ impl Lock {
             waiting: AtomicUsize::new(0),
             waiting_writers: AtomicUsize::new(0),
             next: Mutex::new(()),
-            changes: Listeners::new(),
-            writes: Listeners::new(),
+            wakeups: Wakeups::default(),
             forks: forks(),
         }
     }
@@ -141,7 +135,7 @@ impl Lock {
         let earlier = std::mem::replace(&mut guarded.siblings, siblings);
         drop(guarded);
         if earlier.is_some() {
-            self.changes.wake();
+            self.wakeups.wake_readers();
         }
     }
 
@@ -153,7 +147,7 @@ impl Lock {
         if !guarded.is_behind() {
             return Ok(guarded);
         }
-        self.pull(guarded.siblings.clone(), guarded)?;
+        self.unlock_and_pull(guarded.siblings.clone(), guarded)?;
         self.begin_read()
     }
 
@@ -167,20 +161,18 @@ impl Lock {
 
     #[inline(never)]
     fn pull_and_write(&self, writing: Writing<'_>) -> Result<Writing<'_>, Error> {
-        self.pull(writing.host.siblings.clone(), writing)?;
+        self.unlock_and_pull(writing.host.siblings.clone(), writing)?;
         self.begin_write()
     }
 
     #[inline(never)]
-    fn pull(&self, siblings: Option<Arc<dyn Siblings>>, guard: impl Sized) -> Result<(), Error> {
+    fn unlock_and_pull(
+        &self,
+        siblings: Option<Arc<dyn Siblings>>,
+        guard: impl Sized,
+    ) -> Result<(), Error> {
         drop(guard);
         siblings.map_or(Ok(()), |siblings| siblings.pull(self))
-    }
-
-    /// Wakes all listeners unconditionally.
-    pub(crate) fn wake(&self) {
-        self.changes.wake();
-        self.writes.wake();
     }
 
     /// Runs `work` under the read lock.
@@ -227,19 +219,13 @@ impl Lock {
         if host.change_count() == changes || self.is_inherited() {
             return;
         }
-        let is_news = self.changes.disarm();
-        let is_written = host.written_count() != writes && self.writes.disarm();
+        let due = self.wakeups.on_change(host.written_count() != writes);
         if host.siblings.is_some() {
             push(host, members)
         } else {
             drop(host)
         }
-        if is_written {
-            self.writes.wake();
-        }
-        if is_news {
-            self.changes.wake();
-        }
+        self.wakeups.wake(due);
     }
 
     /// Takes the read lock, or returns `None` instead of blocking.
@@ -307,6 +293,25 @@ impl Lock {
     }
 }
 
+// These ignore the error of a host that has panicked, because every other call reports it.
+impl SiblingWrites for Lock {
+    fn request_bell(&self) -> bool {
+        matches!(self.siblings(), Ok(Some(siblings)) if siblings.request_wakeup())
+    }
+
+    fn pull(&self) {
+        drop(self.begin_fresh_read());
+    }
+
+    fn listen(&self, pipe: &Pipe, timeout: Option<Duration>) -> Option<Sleep> {
+        self.siblings().ok()??.sleep(pipe, timeout)
+    }
+
+    fn exist(&self) -> bool {
+        self.begin_read().is_ok_and(|guarded| guarded.siblings.is_some())
+    }
+}
+
 /// Gives the siblings the changes, and releases the lock. `members` is the host's count of
 /// membership changes when it was locked.
 #[inline(never)]
@@ -323,18 +328,17 @@ fn push(mut guarded: RwLockWriteGuard<'_, Guarded>, members: u64) {
 mod tests {
     use super::*;
     use crate::process::new_process;
-    use crate::waker::Waker;
 
     #[test]
     fn a_change_in_a_forked_child_wakes_nobody() -> Result<(), Error> {
         for is_child in [false, true] {
             let mut lock = Lock::new(Host::new(b"a", new_process()?, Default::default())?);
             lock.forks += u64::from(is_child);
-            let waker = Arc::new(Waker::new()?);
-            lock.changes.add(Arc::downgrade(&waker));
-            lock.changes.arm();
+            let signal = lock.wakeups.add_reader();
+            signal.take();
+            lock.wakeups.arm_readers();
             lock.write(|host| host.set(b"key", b"value"))??;
-            assert_eq!(waker.take(), !is_child);
+            assert_eq!(signal.take(), !is_child);
         }
         Ok(())
     }

@@ -127,12 +127,12 @@ impl Messages {
         self.page = writing.host.take_messages(self.reader, PAGE_SIZE).into_iter();
         let is_idle = self.page.len() == 0;
         if is_idle {
-            lock.changes.arm();
+            lock.wakeups.arm_readers();
         }
         lock.end_write(writing);
         if is_idle {
             open?;
-            self.host.expect_siblings()?;
+            lock.wakeups.delegate(lock);
         }
         Ok(self.page.next())
     }

@@ -5,8 +5,8 @@
 //! | Subject | Unix | Windows | WebAssembly |
 //! |---|---|---|---|
 //! | clocks, entropy, environment, checksum, compression | `native` | `native` | `wasm` |
-//! | `Flag`, which wakes a thread | `unix` | `windows` | `wasm` |
-//! | `files` | `unix` | `portable` | `portable` |
+//! | `Parking`, where a thread sleeps | `unix` | `windows` | `wasm` |
+//! | `files` and `Pipe` | `unix` | `portable` | `portable` |
 //! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
 //!
@@ -62,6 +62,12 @@ pub(crate) use self::windows::*;
 /// that `mio` promises. On Windows, only such a failure asks for the next event.
 #[cfg(feature = "node")]
 pub(crate) const MUST_READ_UNTIL_BLOCKED: bool = !cfg!(target_os = "linux");
+
+/// The types with which threads wake each other. The model in `tests/loom` replaces them.
+pub(crate) mod sync {
+    pub(crate) use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+    pub(crate) use std::sync::{Mutex, MutexGuard};
+}
 
 /// The public items that only some platforms have.
 pub(crate) mod exports {

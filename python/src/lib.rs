@@ -37,6 +37,7 @@ mod stream;
 mod sys;
 mod text;
 mod threads;
+mod tickets;
 mod totals;
 mod value;
 mod wait;
@@ -63,6 +64,7 @@ mod _native {
         shared_map::SharedMap,
         state::{DurableState, LocalState},
         stream::{Exchange, Stream},
+        tickets::Tickets,
         totals::Totals,
         watch::Watch,
     };

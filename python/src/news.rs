@@ -1,10 +1,4 @@
 //! The wait for a host to change.
-//!
-//! The methods that wake an event loop differ between platforms. Only `../python/plasmid/_sys.py`
-//! calls them.
-
-#[cfg(windows)]
-mod tickets;
 
 use pyo3::prelude::*;
 
@@ -12,6 +6,7 @@ use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::threads::HostHandle;
+use crate::tickets::Tickets;
 use crate::wait::{Cause, wait};
 
 /// Wakes a `plasmid.Changes` when its host has new changes.
@@ -41,9 +36,11 @@ impl News {
         News::of(self.host.clone())
     }
 
-    #[cfg(unix)]
-    fn fileno(&self) -> i32 {
-        std::os::fd::AsRawFd::as_raw_fd(&self.news)
+    /// Post `number` once, as soon as the host has new changes.
+    fn post_when_signalled(&self, py: Python<'_>, tickets: &Tickets, number: u64) {
+        let waker = tickets.0.waker(number);
+        // The first call can wait for the host's lock.
+        py.detach(|| self.news.wake_when_signalled(&waker));
     }
 
     /// End the current or the next wait.

@@ -1,4 +1,4 @@
-//! Everything that differs between platforms: forks, descriptors, and the ends of processes and
+//! Everything that differs between platforms: forks, and the ends of processes and
 //! threads. This module imports nothing from the rest of the crate.
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]

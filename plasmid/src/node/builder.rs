@@ -312,7 +312,6 @@ impl NodeBuilder {
             max_inbound: crate::sys::net::max_inbound(),
             rng: Rng::with_seed(new_process()?.seed),
         };
-        let news = Arc::new(host.own_news()?);
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         let engine = Engine::new(host.clone(), setup, now)?;
         let first_addresses = engine.reported().addresses.clone();
@@ -321,8 +320,8 @@ impl NodeBuilder {
         for text in mailbox.publish(None, notes, now.wall) {
             log::warn!(target: "plasmid", "{text}");
         }
-        let workers = Workers::start(&host, news.clone(), has_file, path, allows_remote)?;
-        let driver = Driver::new(engine, &host, mailbox.clone(), news, listener, workers);
+        let workers = Workers::start(&host, has_file, path, allows_remote)?;
+        let driver = Driver::new(engine, &host, mailbox.clone(), listener, workers);
         let driver = driver.map_err(|_| Error::Descriptors)?;
         let thread = spawn("plasmid", move || net::run(driver));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));

@@ -54,7 +54,7 @@ impl Mailbox {
     /// Wakes all who wait for the status or for events.
     fn notify(&self) {
         self.changed.notify_all();
-        self.host.lock().changes.wake();
+        self.host.lock().wakeups.wake_readers();
     }
 
     fn send(&self, mut state: MutexGuard<'_, State>, request: Request) {
@@ -62,7 +62,7 @@ impl Mailbox {
             state.requests.push(request);
         }
         drop(state);
-        self.host.lock().writes.wake();
+        self.host.lock().wakeups.wake_node();
     }
 
     pub(crate) fn join(&self, seeds: Vec<Seed>) {

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use crate::sys::memory::{Mapping, Segment};
-use crate::sys::{Bell, Flag, Sleep};
+use crate::sys::{Bell, Pipe, Sleep};
 
 /// The size of the shared memory of a machine. It holds three of the largest values.
 pub(crate) const RING_BYTES: usize = 4 << 20;
@@ -30,12 +30,12 @@ impl Memory {
     /// See [`Segment::sleep`].
     pub(super) fn sleep(
         &self,
-        flag: &Flag,
+        pipe: &Pipe,
         timeout: Option<Duration>,
         has_news: impl FnOnce() -> bool,
     ) -> Option<Sleep> {
         match self {
-            Memory::Mapped(_, segment) => segment.sleep(flag, timeout, has_news),
+            Memory::Mapped(_, segment) => segment.sleep(pipe, timeout, has_news),
             #[cfg(test)]
             Memory::Simulated(..) => None,
         }

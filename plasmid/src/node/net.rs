@@ -15,7 +15,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use mio::net::TcpStream;
@@ -32,11 +31,11 @@ use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
 use crate::sys::net::REFUSES_SLOWLY;
-use crate::sys::{MUST_READ_UNTIL_BLOCKED, show_warning, wall_clock};
-use crate::wait::news::News;
+use crate::sys::{MUST_READ_UNTIL_BLOCKED, Owned, show_warning, wall_clock};
+use crate::wake::wakeups::{Duty, NodeWaker, SiblingWrites as _};
 
-/// The token of [`Driver::news`].
-const FLAG: Token = Token(usize::MAX - 4);
+/// The token of the [`PollWaker`].
+const WAKER: Token = Token(usize::MAX - 4);
 
 /// The maximum number of sockets in one pass of the event loop.
 const MAX_READY: usize = 64;
@@ -50,14 +49,27 @@ const MAX_ACCEPTED: usize = 16;
 /// The size of one read.
 const BUFFER_BYTES: usize = 64 << 10;
 
+/// Wakes the loop after local writes, and when other threads have something for it.
+#[derive(Debug)]
+struct PollWaker(AssertUnwindSafe<Owned<mio::Waker>>);
+
+impl NodeWaker for PollWaker {
+    fn wake(&self) {
+        if let Some(waker) = self.0.get() {
+            // If the system has no memory for this, the thread wakes up at its next deadline.
+            let _ = waker.wake();
+        }
+    }
+}
+
 /// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
     engine: Engine,
     host: Host,
     mailbox: Arc<Mailbox>,
-    /// Wakes the loop after local writes, and when other threads have something for it.
-    news: Arc<News>,
-    poll: Poll,
+    /// The host's wakeups use this, for as long as the driver exists.
+    _waker: Arc<dyn NodeWaker>,
+    poll: Owned<Poll>,
     listeners: Listeners,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
@@ -82,18 +94,22 @@ impl Driver {
         engine: Engine,
         host: &Host,
         mailbox: Arc<Mailbox>,
-        news: Arc<News>,
         listener: Option<std::net::TcpListener>,
         workers: Workers,
     ) -> io::Result<Self> {
-        let (poll, cluster) = (Poll::new()?, host.read(|it| cluster_hash(&it.config().cluster)));
-        news.flag().register(poll.registry(), FLAG)?;
+        let cluster = host.read(|it| cluster_hash(&it.config().cluster));
+        let poll = Owned::left_on_fork(Poll::new()?);
+        let waker = Owned::left_on_fork(mio::Waker::new(poll.registry(), WAKER)?);
+        let waker: Arc<dyn NodeWaker> = Arc::new(PollWaker(AssertUnwindSafe(waker)));
+        host.lock().wakeups.set_node(Arc::downgrade(&waker));
+        // The first pass takes what other threads have left so far.
+        waker.wake();
         let listeners = Listeners::new(listener, poll.registry())?;
         Ok(Driver {
             engine,
             host: host.clone(),
             mailbox,
-            news,
+            _waker: waker,
             poll,
             listeners,
             started: Instant::now(),
@@ -141,7 +157,7 @@ impl Driver {
         lock.read(|host| {
             let is_current = host.written_count() == known;
             if is_current {
-                lock.writes.arm();
+                lock.wakeups.arm_node();
             }
             !is_current
         })
@@ -150,17 +166,11 @@ impl Driver {
     /// Like `expect_writes`, for other nodes' writes to shared memory. A waiting thread of the
     /// program can need this wakeup too.
     fn expect_siblings(&mut self) -> Result<bool, Error> {
-        let (is_wanted, heard) = (self.awaits_siblings(), &self.host.lock().changes.is_bell_heard);
-        let is_heard = heard.fetch_or(is_wanted, Ordering::SeqCst) || is_wanted;
-        if let Some(event) = self.memory.listen(is_heard, self.poll.registry()) {
+        let duty = self.host.lock().wakeups.node_duty(self.engine.awaits_siblings());
+        if let Some(event) = self.memory.listen(duty != Duty::Ignore, self.poll.registry()) {
             self.report(event)?;
         }
-        let siblings = if is_wanted { self.host.lock().siblings()? } else { None };
-        Ok(siblings.is_some_and(|siblings| siblings.request_wakeup()))
-    }
-
-    fn awaits_siblings(&self) -> bool {
-        self.engine.awaits_siblings() || self.host.lock().changes.needs_node()
+        Ok(duty == Duty::ListenAndRequest && self.host.lock().request_bell())
     }
 
     /// Handles everything that is ready or due, without blocking.
@@ -171,14 +181,11 @@ impl Driver {
         buffer: &mut [u8],
     ) -> Result<(), Error> {
         let has = |token| events.iter().any(|event| event.token() == token);
-        // The bell signals a write to shared memory. Stop polling it only when it has rung for
-        // nobody, because a busy reader soon waits again.
-        if has(BELL) && !self.awaits_siblings() {
-            self.host.lock().changes.is_bell_heard.store(false, Ordering::SeqCst);
+        if has(BELL) {
+            self.host.lock().wakeups.on_bell(self.engine.awaits_siblings());
         }
-        let is_woken = has(FLAG) && self.news.flag().take();
         self.report(Event::Rung)?;
-        if is_woken || has_writes {
+        if has(WAKER) || has_writes {
             self.on_news()?;
         }
         for id in std::mem::take(&mut self.unread) {
@@ -186,7 +193,7 @@ impl Driver {
         }
         for event in events {
             match event.token() {
-                FLAG | BELL | ALARM => {}
+                WAKER | BELL | ALARM => {}
                 LISTENER => self.has_backlog = true,
                 DOOR => {
                     for event in self.memory.serve_door(self.poll.registry()) {

@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::lock::{Lock, Siblings};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::ring::Ring;
-use crate::sys::{Bell, Flag, Sleep};
+use crate::sys::{Bell, Pipe, Sleep};
 
 /// A pull releases the host's lock after about this many bytes.
 const BYTES_PER_LOCK: usize = 16 << 10;
@@ -114,7 +114,7 @@ impl Siblings for RingEnd {
             held.1 += push.len() + size_of::<Vec<u8>>();
         }
         if is_lacking && !std::mem::replace(&mut pulled.needs_round, true) {
-            lock.writes.wake();
+            lock.wakeups.wake_node();
         }
         Ok(())
     }
@@ -160,8 +160,8 @@ impl Siblings for RingEnd {
         self.ring.request_wakeup()
     }
 
-    fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep> {
-        self.ring.memory().sleep(flag, timeout, || self.request_wakeup())
+    fn sleep(&self, pipe: &Pipe, timeout: Option<Duration>) -> Option<Sleep> {
+        self.ring.memory().sleep(pipe, timeout, || self.request_wakeup())
     }
 }
 

@@ -1,11 +1,9 @@
 //! The registry of pending *waits*: calls that block until peers confirm this host's data.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::error::Error;
 use crate::receipts::goal::Goal;
-use crate::waker::Waker;
 
 /// The pending waits of one host.
 #[derive(Debug, Default)]
@@ -14,31 +12,23 @@ pub(crate) struct Waiters {
     tickets: AtomicU64,
     /// The length of `waiting`.
     len: AtomicUsize,
-    waiting: Mutex<Vec<Arc<Waiter>>>,
-}
-
-/// One pending wait.
-#[derive(Debug)]
-pub(crate) struct Waiter {
-    pub(crate) goal: Goal,
-    /// A waker costs descriptors, so a wait gets one only when it first blocks.
-    waker: OnceLock<Waker>,
+    waiting: Mutex<Vec<Arc<Goal>>>,
 }
 
 impl Waiters {
     /// Adds a wait, and gives its goal the next ticket.
-    pub(crate) fn register(&self, goal: Goal) -> Arc<Waiter> {
+    pub(crate) fn register(&self, goal: Goal) -> Arc<Goal> {
         let mut waiting = self.waiting();
         let ticket = self.tickets.fetch_add(1, Ordering::SeqCst) + 1;
-        let waiter = Arc::new(Waiter { goal: Goal { ticket, ..goal }, waker: OnceLock::new() });
-        waiting.push(waiter.clone());
+        let goal = Arc::new(Goal { ticket, ..goal });
+        waiting.push(goal.clone());
         self.len.store(waiting.len(), Ordering::SeqCst);
-        waiter
+        goal
     }
 
-    pub(crate) fn unregister(&self, waiter: &Waiter) {
+    pub(crate) fn unregister(&self, goal: &Goal) {
         let mut waiting = self.waiting();
-        waiting.retain(|other| other.goal.ticket != waiter.goal.ticket);
+        waiting.retain(|other| other.ticket != goal.ticket);
         self.len.store(waiting.len(), Ordering::SeqCst);
     }
 
@@ -53,30 +43,11 @@ impl Waiters {
     }
 
     /// The pending waits, oldest first.
-    pub(crate) fn all(&self) -> Vec<Arc<Waiter>> {
+    pub(crate) fn all(&self) -> Vec<Arc<Goal>> {
         self.waiting().clone()
     }
 
-    /// Wakes all pending waits, so that they recheck their goals.
-    pub(crate) fn wake(&self) {
-        if self.is_any() {
-            let waiting = self.waiting();
-            waiting.iter().filter_map(|waiter| waiter.waker.get()).for_each(Waker::wake);
-        }
-    }
-
-    fn waiting(&self) -> MutexGuard<'_, Vec<Arc<Waiter>>> {
+    fn waiting(&self) -> MutexGuard<'_, Vec<Arc<Goal>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Waiter {
-    /// Returns the waker. The caller must then check its condition, before it blocks.
-    pub(crate) fn waker(&self) -> Result<&Waker, Error> {
-        if let Some(waker) = self.waker.get() {
-            return Ok(waker);
-        }
-        let waker = Waker::new()?;
-        Ok(self.waker.get_or_init(|| waker))
     }
 }

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use mio::{Registry, Token};
 
-#[cfg(unix)]
-use crate::sys::unix::Flag;
-use crate::sys::wakeup::{Bell, Sleep};
 #[cfg(not(unix))]
-use crate::sys::windows::Flag;
+use crate::sys::portable::Pipe;
+#[cfg(unix)]
+use crate::sys::unix::Pipe;
+use crate::sys::wakeup::{Bell, Sleep};
 
 pub(crate) const IS_AVAILABLE: bool = false;
 
@@ -46,7 +46,7 @@ impl Segment {
 
     pub(crate) fn sleep(
         &self,
-        _: &Flag,
+        _: &Pipe,
         _: Option<Duration>,
         _: impl FnOnce() -> bool,
     ) -> Option<Sleep> {

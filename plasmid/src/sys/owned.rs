@@ -9,7 +9,6 @@ mod portable;
 #[cfg(unix)]
 mod unix;
 
-use std::io;
 use std::ops::{Deref, DerefMut};
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -59,12 +58,9 @@ impl<T> Owned<T> {
         Owned { value: Some(value), registration: None, forks: forks() }
     }
 
-    /// Fails in a forked child.
-    pub(crate) fn get(&self) -> io::Result<&T> {
-        if self.is_inherited() {
-            return Err(io::Error::other("the file belongs to the parent process"));
-        }
-        Ok(self)
+    /// Returns `None` in a forked child.
+    pub(crate) fn get(&self) -> Option<&T> {
+        if self.is_inherited() { None } else { self.value.as_ref() }
     }
 
     fn is_inherited(&self) -> bool {

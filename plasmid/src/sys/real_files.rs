@@ -161,8 +161,12 @@ impl HeldFile {
         Box::new(HeldFile { file, process: std::process::id() })
     }
 
+    fn file(&self) -> io::Result<&fs::File> {
+        self.file.get().ok_or_else(|| io::Error::other("the file belongs to the parent process"))
+    }
+
     fn seek(&self, to: SeekFrom) -> io::Result<&fs::File> {
-        let mut file = self.file.get()?;
+        let mut file = self.file()?;
         file.seek(to)?;
         Ok(file)
     }
@@ -174,7 +178,7 @@ impl OpenFile for HeldFile {
     }
 
     fn write_at(&self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        files::write_all_at(self.file.get()?, at, bytes)
+        files::write_all_at(self.file()?, at, bytes)
     }
 
     fn append(&self, bytes: &[u8]) -> io::Result<()> {
@@ -182,31 +186,31 @@ impl OpenFile for HeldFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file.get()?.set_len(len)
+        self.file()?.set_len(len)
     }
 
     fn sync(&self) -> io::Result<()> {
-        files::sync(self.file.get()?)
+        files::sync(self.file()?)
     }
 
     fn sync_name(&self, directory: &Path) -> io::Result<()> {
-        files::sync_name(self.file.get()?, directory)
+        files::sync_name(self.file()?, directory)
     }
 
     fn stat(&self) -> io::Result<Stat> {
-        files::stat(self.file.get()?)
+        files::stat(self.file()?)
     }
 
     fn birth(&self) -> Option<u64> {
-        files::birth(self.file.get().ok()?)
+        files::birth(self.file().ok()?)
     }
 
     fn claim(&self) -> io::Result<()> {
-        files::claim(self.file.get()?)
+        files::claim(self.file()?)
     }
 
     fn try_lock(&self) -> io::Result<()> {
-        Ok(self.file.get()?.try_lock()?)
+        Ok(self.file()?.try_lock()?)
     }
 }
 
@@ -215,7 +219,7 @@ impl OpenFile for HeldFile {
 impl Drop for HeldFile {
     fn drop(&mut self) {
         if self.process == std::process::id()
-            && let Ok(file) = self.file.get()
+            && let Some(file) = self.file.get()
         {
             let _ = file.unlock();
         }

@@ -1,16 +1,18 @@
 //! Linux, macOS and the other Unix systems.
 
 pub(crate) mod files;
-mod flag;
 #[cfg(all(feature = "node", target_os = "linux"))]
 mod mapping;
 #[cfg(all(feature = "node", target_os = "linux"))]
 pub(crate) mod memory;
 #[cfg(feature = "node")]
 pub(crate) mod net;
+mod parking;
+mod pipe;
 #[cfg(feature = "node")]
 mod spawn;
 
-pub(crate) use self::flag::Flag;
+pub(crate) use self::parking::{CAN_PARK, Parking};
+pub(crate) use self::pipe::{EndedPipe, HAS_PIPES, Pipe};
 #[cfg(feature = "node")]
 pub(crate) use self::spawn::spawn;

@@ -16,7 +16,7 @@ pub(crate) enum Bell {
 /// The reason why a reader has woken up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sleep {
-    /// The reader's flag is set, or the time has passed.
+    /// The reader's signal is set, or the time has passed.
     Over,
     /// Another node of this machine has written to the shared memory.
     Rung,

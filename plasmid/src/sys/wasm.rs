@@ -4,13 +4,14 @@
 //! environment. The program supplies the time and random numbers instead.
 
 use std::ffi::OsString;
-use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicU32;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crc::{CRC_32_ISCSI, Crc};
 use plasmid_core::Compression;
+
+use crate::sys::wakeup::Sleep;
 
 pub(crate) const HAS_FILES: bool = false;
 
@@ -92,31 +93,21 @@ impl Instant {
     }
 }
 
+pub(crate) const CAN_PARK: bool = true;
+
 #[derive(Debug, Default)]
-pub(crate) struct Flag(AtomicBool);
+pub(crate) struct Parking {}
 
-impl Flag {
-    pub(crate) fn new() -> io::Result<Self> {
-        Ok(Flag::default())
-    }
-
-    pub(crate) fn wake(&self) {
-        self.0.store(true, Ordering::SeqCst);
-    }
-
-    pub(crate) fn take(&self) -> bool {
-        self.0.swap(false, Ordering::SeqCst)
-    }
-
-    pub(crate) fn is_set(&self) -> bool {
-        self.0.load(Ordering::SeqCst)
-    }
-
-    /// Fails unless the flag is set, because nothing else could run during the sleep and set it.
-    pub(crate) fn sleep(&self, _: Option<Duration>) -> Result<bool, &'static str> {
-        if self.is_set() {
-            return Ok(false);
-        }
+impl Parking {
+    /// Fails, because nothing else could run during the sleep and end it.
+    pub(crate) const fn sleep(
+        &self,
+        _: &AtomicU32,
+        _: u32,
+        _: Option<Duration>,
+    ) -> Result<Sleep, &'static str> {
         Err("WebAssembly cannot block: use a timeout of zero, and try again after a message")
     }
+
+    pub(crate) const fn wake_all(&self, _: &AtomicU32) {}
 }

@@ -1,11 +1,11 @@
 //! Windows. Without nodes, this also serves any other operating system that is no Unix.
 
-mod flag;
 #[cfg(feature = "node")]
 pub(crate) mod net;
+mod parking;
 #[cfg(feature = "node")]
 mod spawn;
 
-pub(crate) use self::flag::Flag;
+pub(crate) use self::parking::{CAN_PARK, Parking};
 #[cfg(feature = "node")]
 pub(crate) use self::spawn::spawn;

@@ -2,15 +2,16 @@
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, PoisonError};
 use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::lock::listeners::Listeners;
-use crate::sys::{Instant, Sleep};
-use crate::waker::Waker;
+use crate::sys::{EndedPipe, HAS_PIPES, Pipe, Sleep};
+use crate::wait::deadline::Deadline;
+use crate::wake::signal::Signal;
+use crate::wake::wakeups::SiblingWrites as _;
 
 impl Host {
     /// Returns a handle for waiting until the host changes, without polling. Use it together with
@@ -47,40 +48,26 @@ impl Host {
     /// [`Error::Forked`] and [`Error::Panicked`]. [`Error::Descriptors`] if the process has too
     /// many open files.
     pub fn news(&self) -> Result<News, Error> {
-        self.news_of(&self.lock().changes)
-    }
-
-    /// Like [`news`](Host::news), but notifies only of local writes.
-    #[cfg(feature = "node")]
-    pub(crate) fn own_news(&self) -> Result<News, Error> {
-        self.news_of(&self.lock().writes)
-    }
-
-    fn news_of(&self, listeners: &Listeners) -> Result<News, Error> {
         self.check_process()?;
         // Fail early if the lock is poisoned.
         self.read(|_| ())?;
-        let waker = Arc::new(Waker::new()?);
-        listeners.add(Arc::downgrade(&waker));
-        // Start signalled, so that the caller reads the existing state.
-        waker.wake();
-        Ok(News { host: self.clone(), waker, end: OnceLock::new(), is_polled: false.into() })
+        Ok(News {
+            host: self.clone(),
+            stand_in: self.share_stand_in()?,
+            signal: self.lock().wakeups.add_reader(),
+            end: OnceLock::new(),
+            is_polled: AtomicBool::new(false),
+        })
     }
 
-    /// Makes the node's thread apply the next write that another node puts into shared memory, if
-    /// some listener cannot wait for such writes itself.
-    pub(crate) fn expect_siblings(&self) -> Result<(), Error> {
-        let lock = self.lock();
-        if lock.changes.needs_node()
-            && let Some(siblings) = lock.siblings()?
-        {
-            if !lock.changes.is_bell_heard.load(Ordering::SeqCst) {
-                lock.writes.wake();
-            } else if siblings.request_wakeup() {
-                siblings.pull(lock)?;
-            }
+    fn share_stand_in(&self) -> Result<Arc<EndedPipe>, Error> {
+        let mut shared = self.stand_in().lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(pipe) = shared.upgrade() {
+            return Ok(pipe);
         }
-        Ok(())
+        let pipe = Arc::new(EndedPipe::new().map_err(|_| Error::Descriptors)?);
+        *shared = Arc::downgrade(&pipe);
+        Ok(pipe)
     }
 }
 
@@ -94,12 +81,15 @@ impl Host {
 /// A thread calls [`wait`](News::wait), and a task calls [`wait_async`](News::wait_async). Each
 /// waiting thread or task needs its own `News`.
 ///
-/// On Unix, an event loop can also poll its file descriptor (`AsFd`). When the descriptor is
-/// readable, first drain it, which never blocks, and then read the changes.
+/// On Unix, an event loop can also poll its file descriptor, which `descriptor` or `AsFd` opens.
+/// When the descriptor is readable, first drain it, which never blocks, and then read the changes.
 #[derive(Debug)]
 pub struct News {
     host: Host,
-    waker: Arc<Waker>,
+    signal: Arc<Signal>,
+    /// What `as_fd` returns if it cannot open a pipe. All handles of the host share it.
+    #[allow(dead_code, reason = "only Unix has `as_fd`")]
+    stand_in: Arc<EndedPipe>,
     /// The error that a wait has returned. Later waits repeat it, even if the handle is signalled
     /// again, as a closing node does.
     end: OnceLock<Error>,
@@ -155,66 +145,66 @@ impl News {
     /// waking must neither block nor use the host.
     #[doc(hidden)]
     pub fn wake_when_signalled(&self, task: &task::Waker) {
+        if self.host.is_inherited() {
+            // No change will come, and the task's next wait says why.
+            return task.wake_by_ref();
+        }
         self.on_polled();
-        self.waker.wake_when_set(task);
+        self.signal.wake_when_set(task);
     }
 
-    /// From now on, makes the node's thread watch for the writes of other nodes to shared memory.
-    /// An event loop cannot: it waits only for this handle's flag, and does not tell when.
+    /// Returns a descriptor that is readable while this handle is signalled. The first call opens
+    /// it, and the handle owns it. Only Unix has descriptors.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Descriptors`] if the process has too many open files.
+    pub fn descriptor(&self) -> Result<Option<i32>, Error> {
+        if !HAS_PIPES {
+            return Ok(None);
+        }
+        Ok(Some(self.pipe()?.number()))
+    }
+
+    fn pipe(&self) -> Result<&Pipe, Error> {
+        let pipe = self.signal.pipe()?;
+        if !self.host.is_inherited() {
+            self.on_polled();
+        }
+        Ok(pipe)
+    }
+
     fn on_polled(&self) {
         if !self.is_polled.swap(true, Ordering::SeqCst) {
             let lock = self.host.lock();
-            lock.changes.add_dependent();
-            if lock.changes.is_armed() && !self.host.is_inherited() {
-                lock.writes.wake();
-            }
+            lock.wakeups.add_dependent(lock);
         }
     }
 
-    /// Reads the flag only after a sleep, because a read costs a system call even if the flag is
-    /// clear. A flag that is set already ends the sleep at once.
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
-        let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        let left = || end.map(|end| end.saturating_duration_since(Instant::now()));
+        let deadline = Deadline::after(timeout);
         let lock = self.host.lock();
-        // A forked child must not consume its parent's wakeups.
-        self.host.check_process()?;
-        while self.host.check_open().is_ok()
-            && let Ok(Some(siblings)) = lock.siblings()
-        {
-            let pull = || self.waker.catch(|| drop(siblings.pull(lock)));
-            if siblings.has_news() && pull() {
+        let mut is_interrupted = false;
+        loop {
+            // A forked child must not consume its parent's wakeups.
+            self.host.check_process()?;
+            lock.pull();
+            if self.take()? {
                 return Ok(true);
-            } else if left() == Some(Duration::ZERO) {
-                break;
             }
-            match siblings.sleep(&self.waker.flag, left()) {
-                Some(Sleep::Interrupted) if until_signal => return Ok(false),
-                Some(Sleep::Over) if self.take()? => return Ok(true),
-                Some(Sleep::Over | Sleep::Interrupted) => {}
-                Some(Sleep::Rung) if pull() => return Ok(true),
-                Some(Sleep::Rung) if lock.changes.is_armed() => {}
-                // No reader awaits the next change, or the sleep has failed. Wait only for the flag
-                // below, so that the writes of other nodes do not keep waking this thread.
-                Some(Sleep::Rung) | None => break,
+            if deadline.has_passed() || is_interrupted && until_signal {
+                return Ok(false);
             }
+            let sleep = lock.wakeups.sleep(&self.signal, lock, deadline.left())?;
+            is_interrupted = sleep == Sleep::Interrupted;
         }
-        if left() == Some(Duration::ZERO) || self.host.check_open().is_err() {
-            return self.take();
-        }
-        lock.changes.add_dependent();
-        // Ignore the error. A host that has panicked reports that in every other call.
-        let _ = self.host.expect_siblings();
-        let result = self.waker.wait(left(), until_signal, || self.take());
-        lock.changes.remove_dependent();
-        result
     }
 
     /// Resets this handle, and returns whether it was signalled.
     fn take(&self) -> Result<bool, Error> {
-        self.host.check_process()?;
         // Check for a close first, so that the last changes are signalled before the end.
-        let (open, is_news) = (self.host.check_open(), self.waker.take());
+        let open = self.host.check_open();
+        let is_news = self.signal.take();
         if let Some(error) = self.end.get() {
             return Err(error.clone());
         }
@@ -224,34 +214,35 @@ impl News {
         Ok(is_news)
     }
 
-    /// The flag that is set while this `News` is signalled.
-    #[cfg(feature = "node")]
-    pub(crate) fn flag(&self) -> &crate::sys::Flag {
-        &self.waker.flag
-    }
-
     /// Signals this handle, as a change would. So another thread can end a wait, for example to
     /// stop the waiting thread. This does nothing in a forked child.
     pub fn wake(&self) {
         if self.host.check_process().is_ok() {
-            self.waker.wake();
+            self.signal.set();
         }
     }
 }
 
 impl Drop for News {
     fn drop(&mut self) {
-        if *self.is_polled.get_mut() {
-            self.host.lock().changes.remove_dependent();
+        if *self.is_polled.get_mut() && !self.host.is_inherited() {
+            self.host.lock().wakeups.remove_dependent();
         }
     }
 }
 
+/// Like [`News::descriptor`]. If that fails, the result is always readable, and all waits return
+/// the error.
 #[cfg(unix)]
 impl std::os::fd::AsFd for News {
     fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
-        self.on_polled();
-        self.waker.flag.descriptor()
+        match self.pipe() {
+            Ok(pipe) => pipe.descriptor(),
+            Err(error) => {
+                let _ = self.end.set(error);
+                self.stand_in.descriptor()
+            }
+        }
     }
 }
 
@@ -273,7 +264,7 @@ mod tests {
         host.close().expect("a host without a file");
         assert_eq!(news.wait(None), Ok(true));
         assert_eq!(news.wait(None), Err(Error::Closed));
-        host.lock().changes.wake();
+        host.lock().wakeups.wake_readers();
         assert_eq!(news.wait(None), Err(Error::Closed));
     }
 }

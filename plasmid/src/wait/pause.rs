@@ -5,7 +5,7 @@ use crate::host::Host;
 use crate::sys::Instant;
 use crate::wait::news::News;
 
-/// The first wait creates the notifier, so a reader that never waits needs no descriptor.
+/// The first wait creates the notifier, so a reader that never waits is never signalled.
 #[derive(Debug, Default)]
 pub(crate) struct Pause(Option<News>);
 

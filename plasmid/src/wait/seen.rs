@@ -10,8 +10,10 @@ use crate::host::Host;
 use crate::receipts::Receipts;
 use crate::receipts::goal::{Confirmations, Goal};
 use crate::receipts::quorum::Quorum;
-use crate::receipts::waiters::Waiter;
+use crate::sys::Sleep;
+use crate::wait::deadline::Deadline;
 use crate::wait::objection::{exceeded, explain};
+use crate::wake::signal::Signal;
 
 /// The most members that an error names.
 const MAX_NAMES: usize = 5;
@@ -123,12 +125,14 @@ impl Host {
     /// Starts a wait, and wakes the thread that gossips for this host, so that it asks the peers.
     fn announce_wait(&self, goal: Goal) -> WaitSeen {
         let waiting = self.begin_wait(goal);
-        self.lock().wake();
+        self.lock().wakeups.wake_node();
+        self.lock().wakeups.wake_readers();
         waiting
     }
 
     pub(crate) fn begin_wait(&self, goal: Goal) -> WaitSeen {
-        WaitSeen { host: self.clone(), waiter: self.waiters().register(goal) }
+        let signal = self.lock().wakeups.add_wait();
+        WaitSeen { host: self.clone(), goal: self.waiters().register(goal), signal }
     }
 
     /// Runs a query on the *receipts*, which record how much of this host's state each peer holds.
@@ -142,8 +146,7 @@ impl Host {
     /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
     pub(crate) fn wake_waiters(&self) {
         if self.waiters().is_any() {
-            self.waiters().wake();
-            self.lock().changes.wake();
+            self.lock().wakeups.on_confirmation();
         }
     }
 }
@@ -157,7 +160,8 @@ fn counted(peers: Option<u64>) -> Quorum {
 #[derive(Debug)]
 pub struct WaitSeen {
     host: Host,
-    waiter: Arc<Waiter>,
+    goal: Arc<Goal>,
+    signal: Arc<Signal>,
 }
 
 /// The answers to a [`WaitSeen`] so far.
@@ -193,28 +197,26 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
-        let is_done = || {
+        let deadline = Deadline::after(timeout);
+        let mut is_interrupted = false;
+        loop {
+            self.host.check_process()?;
+            self.signal.take();
             // If enough hosts have confirmed, succeed even if this host has since been closed.
             let open = self.host.check_open();
-            if self.is_seen()? { Ok(true) } else { open.map(|()| false) }
-        };
-        self.host.check_process()?;
-        if timeout == Some(Duration::ZERO) {
-            return is_done();
+            if self.is_seen()? {
+                return Ok(true);
+            }
+            open?;
+            if deadline.has_passed() || is_interrupted && until_signal {
+                return Ok(false);
+            }
+            is_interrupted = self.signal.sleep(deadline.left())? == Sleep::Interrupted;
         }
-        let waker = self.waiter.waker()?;
-        if is_done()? {
-            return Ok(true);
-        }
-        waker.wait(timeout, until_signal, || {
-            self.host.check_process()?;
-            waker.take();
-            is_done()
-        })
     }
 
     pub(crate) fn goal(&self) -> &Goal {
-        &self.waiter.goal
+        &self.goal
     }
 
     pub(crate) fn confirmations(&self) -> Result<Confirmations, Error> {
@@ -329,6 +331,6 @@ impl WaitSeen {
 
 impl Drop for WaitSeen {
     fn drop(&mut self) {
-        self.host.waiters().unregister(&self.waiter);
+        self.host.waiters().unregister(&self.goal);
     }
 }

@@ -67,7 +67,7 @@ class _Reader(Generic[Item]):
             return news
 
     def _return_handle(self, news: _News) -> None:
-        """Keep only one free handle, because each holds descriptors."""
+        """Keep only one free handle, because each change signals all of them."""
         if self._free_handles:
             self._handles.remove(news)
         else:

@@ -3,48 +3,72 @@
 import asyncio
 import sys
 
-from ._native import _News
+from ._native import _News, _Tickets
+from ._tickets import numbers
 
 if sys.platform == "win32":
     import contextlib
-    import itertools
     import threading
     from collections.abc import Callable
 
     # The default event loop cannot poll a descriptor, so one thread wakes the loops of all hosts.
     _waiting: dict[int, tuple[asyncio.AbstractEventLoop, Callable[[], None]]] = {}
-    _tickets = itertools.count()
+    _tickets = _Tickets()
 
-    def _deliver(ticket: int) -> None:
+    def _deliver(number: int) -> None:
         # The wait may be over, and its loop may be closed.
         with contextlib.suppress(KeyError, RuntimeError):
-            loop, callback = _waiting.pop(ticket)
+            loop, callback = _waiting.pop(number)
             loop.call_soon_threadsafe(callback)
 
     def _keep_delivering() -> None:
         while True:
-            for ticket in _News.take_tickets():
-                _deliver(ticket)
+            _tickets.wait()
+            for number in _tickets.take():
+                _deliver(number)
 
     threading.Thread(target=_keep_delivering, name="plasmid-wake", daemon=True).start()
 
     async def wait_for_either(news: _News, event: asyncio.Event) -> None:
         """Wait until `event` is set. A signal of `news` sets it, and stays pending."""
-        ticket = next(_tickets)
-        _waiting[ticket] = (asyncio.get_running_loop(), event.set)
+        number = next(numbers)
+        _waiting[number] = (asyncio.get_running_loop(), event.set)
         try:
-            news.post_when_signalled(ticket)
+            news.post_when_signalled(_tickets, number)
             await event.wait()
         finally:
-            _waiting.pop(ticket, None)
+            _waiting.pop(number, None)
 
 else:
+    import weakref
+
+    from ._tickets import tickets_of
+
+    class _Events(dict[int, asyncio.Event]):
+        """The events of the waits in one loop, by the numbers of their tickets."""
+
+        def deliver(self, tickets: _Tickets) -> None:
+            for number in tickets.take():
+                # The wait may be over.
+                if number in self:
+                    self[number].set()
+
+    # The loop holds its events, so a loop that is dropped with waiting tasks takes them along.
+    _events_of: weakref.WeakValueDictionary[_Tickets, _Events] = weakref.WeakValueDictionary()
 
     async def wait_for_either(news: _News, event: asyncio.Event) -> None:
         """Wait until `event` is set. A signal of `news` sets it, and stays pending."""
         loop = asyncio.get_running_loop()
-        loop.add_reader(news.fileno(), event.set)
+        tickets = tickets_of(loop)
+        events = _events_of.setdefault(tickets, _Events())
+        if not events:
+            loop.add_reader(tickets.descriptor(), events.deliver, tickets)
+        number = next(numbers)
+        events[number] = event
         try:
+            news.post_when_signalled(tickets, number)
             await event.wait()
         finally:
-            loop.remove_reader(news.fileno())
+            del events[number]
+            if not events:
+                loop.remove_reader(tickets.descriptor())

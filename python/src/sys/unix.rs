@@ -4,14 +4,9 @@
 
 use std::ffi::c_int;
 use std::io::{self, Read as _};
-use std::os::fd::{AsRawFd as _, IntoRawFd as _};
+use std::os::fd::IntoRawFd as _;
 use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
 use std::{mem, ptr, thread};
-
-/// Returns the descriptor that is readable while `news` is signalled.
-pub(crate) fn descriptor(news: &plasmid::News) -> Option<i32> {
-    Some(news.as_raw_fd())
-}
 
 /// Tells the library of every fork. `os.register_at_fork` would miss those of C code, as in uWSGI.
 pub(crate) fn detect_forks() -> io::Result<()> {

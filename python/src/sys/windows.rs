@@ -1,10 +1,5 @@
 //! Windows has no forks, and no signal that asks a process to end.
 
-/// There are no file descriptors.
-pub(crate) const fn descriptor(_: &plasmid::News) -> Option<i32> {
-    None
-}
-
 /// There are no forks.
 pub(crate) const fn detect_forks() -> std::io::Result<()> {
     Ok(())

@@ -6,8 +6,6 @@ use crate::tidy::files::sources;
 const EXCEPTIONS: &[(&str, &str)] = &[
     ("plasmid/src/wait/news.rs", "::AsFd for News {"),
     ("plasmid/src/wait/news.rs", "::AsRawFd for News {"),
-    ("python/src/news.rs", "mod tickets;"),
-    ("python/src/news.rs", "fn fileno("),
     ("js/src/lib.rs", "mod node;"),
 ];
 

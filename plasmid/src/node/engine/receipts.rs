@@ -236,15 +236,14 @@ impl Receipts {
     /// goal, which covers the others, and the age of the oldest.
     fn open_goals(&mut self, cx: &Context) -> Vec<(Goal, Duration)> {
         let (before, mut goals) = (std::mem::take(&mut self.waits), Vec::<(Goal, _)>::new());
-        for waiter in cx.host.waiters().all() {
-            let goal = &waiter.goal;
+        for goal in cx.host.waiters().all() {
             let since = before.get(&goal.ticket).copied().unwrap_or(cx.now);
             self.waits.insert(goal.ticket, since);
-            match goals.iter_mut().find(|(older, _)| older.is_like(goal)) {
+            match goals.iter_mut().find(|(older, _)| older.is_like(&goal)) {
                 Some((older, _)) => {
                     (older.ticket, older.version) = (goal.ticket, older.version.max(goal.version));
                 }
-                None => goals.push((goal.clone(), cx.now - since)),
+                None => goals.push((Goal::clone(&goal), cx.now - since)),
             }
         }
         goals

@@ -17,7 +17,6 @@ use crate::node::net::look_up::look_up;
 use crate::node::net::storage;
 use crate::node::seeds::Seed;
 use crate::sys::spawn;
-use crate::wait::news::News;
 
 /// The capacity of a worker's queue. If the logger is slow, further lines are dropped from the log,
 /// but the node's list of events still has them.
@@ -52,17 +51,20 @@ impl<T: Send + 'static> Worker<T> {
 
 /// Passes outcomes to the event loop.
 #[derive(Clone)]
-struct Reporter(Arc<Mutex<VecDeque<Outcome>>>, Arc<News>);
+struct Reporter {
+    outcomes: Arc<Mutex<VecDeque<Outcome>>>,
+    host: Host,
+}
 
 impl Reporter {
     fn outcomes(&self) -> MutexGuard<'_, VecDeque<Outcome>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.outcomes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn run(&self, work: impl FnOnce() -> Outcome) {
         let outcome = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked));
         self.outcomes().push_back(outcome);
-        self.1.wake();
+        self.host.lock().wakeups.wake_node();
     }
 
     /// Starts a thread that does jobs for the disk, and reports their results.
@@ -90,16 +92,15 @@ pub(crate) struct Workers {
 }
 
 impl Workers {
-    /// Starts the threads for the host's files. `news` wakes the event loop.
+    /// Starts the threads for the host's files.
     pub(crate) fn start(
         host: &Host,
-        news: Arc<News>,
         has_file: bool,
         address_file: Option<PathBuf>,
         allows_remote: bool,
     ) -> Result<Self, Error> {
-        let (reporter, has_dir) =
-            (Reporter(Arc::default(), news), host.node_parts().has_data_dir());
+        let reporter = Reporter { outcomes: Arc::default(), host: host.clone() };
+        let has_dir = host.node_parts().has_data_dir();
         let appending = host.clone();
         let syncer = storage::syncer(host.clone(), has_file, address_file);
         let append = || reporter.start("plasmid-data", move |_| storage::append(&appending));

@@ -21,9 +21,9 @@ use rustix::net::{
     SendAncillaryBuffer, SendAncillaryMessage, SendFlags, SocketAddrUnix, SocketFlags, SocketType,
 };
 
-use super::flag::Flag;
 pub(crate) use super::mapping::Mapping;
 use super::mapping::failed;
+use super::pipe::Pipe;
 use crate::sys::owned::Owned;
 use crate::sys::wakeup::{Bell, Sleep};
 
@@ -42,7 +42,7 @@ pub(crate) struct Segment {
     alarm: Owned<OwnedFd>,
     /// A socket bound to the segment's name, so `create` finds the name taken while it is in use.
     claim: Owned<OwnedFd>,
-    /// The poll in which the readers of this process wait for the bell, once one has done so.
+    /// The poll in which a reader of this process waits for the bell, once one has done so.
     readers: OnceLock<Option<Owned<OwnedFd>>>,
     /// The last failure of any thread to signal or await the bell or the alarm.
     failure: Mutex<Option<io::Error>>,
@@ -116,10 +116,10 @@ impl Segment {
     }
 
     /// Forgets the earlier rings of the bell, and asks `has_news`. If that says no, blocks until
-    /// the bell rings, `flag` is set, or `timeout` passes. Returns `None` if a system call fails.
+    /// the bell rings, `pipe` is readable, or `timeout` passes. Returns `None` if a system call fails.
     pub(crate) fn sleep(
         &self,
-        flag: &Flag,
+        pipe: &Pipe,
         timeout: Option<Duration>,
         has_news: impl FnOnce() -> bool,
     ) -> Option<Sleep> {
@@ -132,8 +132,8 @@ impl Segment {
         }
         // Block in `poll`: `epoll_wait` fails with `EINTR` after `SIGCONT`, as if a handler had
         // run.
-        let flag = flag.descriptor();
-        let mut all = [PollFd::new(&flag, PollFlags::IN), PollFd::new(readers, PollFlags::IN)];
+        let pipe = pipe.descriptor();
+        let mut all = [PollFd::new(&pipe, PollFlags::IN), PollFd::new(readers, PollFlags::IN)];
         let timeout = timeout.and_then(|time| Timespec::try_from(time).ok());
         Some(match (poll(&mut all, timeout.as_ref()), all.map(|one| !one.revents().is_empty())) {
             (Err(Errno::INTR), _) => Sleep::Interrupted,

@@ -1,0 +1,86 @@
+//! Lets any number of readers wake one event loop through one descriptor.
+//!
+//! The thread that changes a host cannot call into another language's runtime. It may hold the
+//! host's lock, for which that runtime may be waiting. So it only leaves a ticket.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Wake, Waker};
+
+use crate::error::Error;
+use crate::sys::{HAS_PIPES, forks};
+use crate::wake::signal::Signal;
+
+/// The numbers of the tasks that were woken. Language bindings keep one for each event loop.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Tickets {
+    posted: Mutex<Vec<u64>>,
+    signal: Signal,
+    /// The value of [`forks`] when it was created.
+    forks: u64,
+}
+
+struct Ticket {
+    number: u64,
+    tickets: Arc<Tickets>,
+}
+
+impl Wake for Ticket {
+    fn wake(self: Arc<Self>) {
+        let mut posted = self.tickets.posted();
+        posted.push(self.number);
+        let is_first = posted.len() == 1;
+        drop(posted);
+        if is_first {
+            self.tickets.signal.set();
+        }
+    }
+}
+
+impl Tickets {
+    /// Creates an empty list.
+    #[must_use]
+    pub fn new() -> Arc<Self> {
+        Arc::new(Tickets { posted: Mutex::default(), signal: Signal::default(), forks: forks() })
+    }
+
+    /// Returns a waker that posts `number`.
+    #[must_use]
+    pub fn waker(self: &Arc<Self>, number: u64) -> Waker {
+        Waker::from(Arc::new(Ticket { number, tickets: self.clone() }))
+    }
+
+    /// Takes the posted numbers. A forked child gets none of its parent's.
+    pub fn take(&self) -> Vec<u64> {
+        if self.forks != forks() {
+            return Vec::new();
+        }
+        self.signal.take();
+        std::mem::take(&mut self.posted())
+    }
+
+    /// Blocks until a number is posted. It can return earlier.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Descriptors`] if the process has too many open files.
+    pub fn wait(&self) -> Result<(), Error> {
+        self.signal.sleep(None).map(drop)
+    }
+
+    /// Returns a descriptor that is readable while a number is posted. Only Unix has one.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Descriptors`] if the process has too many open files.
+    pub fn descriptor(&self) -> Result<Option<i32>, Error> {
+        if !HAS_PIPES {
+            return Ok(None);
+        }
+        Ok(Some(self.signal.pipe()?.number()))
+    }
+
+    fn posted(&self) -> MutexGuard<'_, Vec<u64>> {
+        self.posted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
