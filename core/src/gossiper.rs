@@ -22,7 +22,7 @@
 //! | [`company`] | whether a host without a live member may still get one |
 //! | [`outlet`] | when the next datagram may leave |
 //! | [`readiness`] | whether the host has the state of its cluster |
-//! | [`report`], [`problem`] | what to tell the program |
+//! | [`report`] | what to tell the program |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
 //! a round or a ping that is repeated until it is answered. A *pull* is a round with a peer that is
@@ -50,7 +50,6 @@ mod outlet;
 mod own_card;
 mod pages;
 mod partners;
-mod problem;
 mod pulls;
 mod pushes;
 mod readiness;
@@ -83,7 +82,6 @@ use crate::gossiper::detector::Detector;
 use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
-use crate::gossiper::problem::Problem;
 use crate::gossiper::pulls::{Repeat, Running, Waiting};
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::readiness::Readiness;
@@ -96,9 +94,9 @@ use crate::gossiper::steps::stays;
 use crate::gossiper::transfer::{Goal, Outcome};
 use crate::ground::membership::Status;
 use crate::host::Host;
-use crate::host::ignored::Reason;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
+use crate::warnings::warning::Warning;
 use crate::wire::call::Stage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Kind;
@@ -429,7 +427,7 @@ impl Gossiper {
             return self.on_own_id(host, arrival, &answer);
         }
         if is_elder && answer.may_lack_host {
-            Problem::OlderCluster(arrival.source).report(host);
+            host.add_warning(Warning::OlderCluster { address: arrival.source.into() });
         }
         self.follow_peer(host, arrival, &answer);
         let mut goal = self.follow_request_to_confirm(host, arrival, &answer);
@@ -488,7 +486,8 @@ impl Gossiper {
         if let Some(address) = self.calls.on_own_call(Extensions::call(&arrival.message)) {
             self.seeds.on_answer(&address, arrival.message.sender.short, self.now);
         } else if answer.is_for_twin {
-            Problem::Twin(arrival.source).report(host);
+            let id = host.id().to_vec();
+            host.add_warning(Warning::DuplicateIdAt { id, address: arrival.source.into() });
         }
     }
 
@@ -545,7 +544,7 @@ impl Gossiper {
             self.calls.redirect(peer, address);
         }
         if call.loses_all_rounds() {
-            Problem::OnlySmallDatagrams(address).report(host);
+            host.add_warning(Warning::OnlySmallDatagrams { address: address.to_vec() });
         }
         // A stranger was pinged because it may have updates, and may now get more than a ping.
         let is_new_seed = call.purpose == Purpose::Knock && !was_live;
@@ -632,7 +631,7 @@ impl Gossiper {
             self.start_rounds(host);
             self.detector.own_card().check(host);
             if self.members.live().is_empty() && self.members.has_any(Health::Failed) {
-                Problem::Alone.report(host);
+                host.add_warning(Warning::Alone);
             }
         }
         if is_round_due || self.now >= self.schedule.watch_due() {
@@ -679,7 +678,7 @@ impl Gossiper {
             if (is_first || is_alone)
                 && self.seeds.failing(&self.pace, now).any(|seed| seed == call.callee.address)
             {
-                Problem::SilentSeed(&call.callee.address).report(host);
+                host.add_warning(Warning::SilentSeed { address: call.callee.address.to_vec() });
             }
         }
         self.confirmations.retain(|member| self.calls.is_confirming(member));
@@ -710,7 +709,7 @@ impl Gossiper {
             return;
         }
         if may_warn && self.now > READY_TIMEOUTS * self.pace.timeout_ms {
-            Problem::NotReady.report(host);
+            host.add_warning(Warning::NotReady);
         }
         self.readiness.follow_source(host.view(), self.now);
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
@@ -796,5 +795,5 @@ impl Gossiper {
 /// Counts a message that the gossiper drops, and warns of it.
 fn note_refused(host: &mut Host, error: &Error) {
     host.note_refused(error);
-    host.ignored.add(Reason::Invalid(*error));
+    host.add_warning(Warning::DroppedDatagram(*error));
 }

@@ -3,8 +3,8 @@
 //!
 //! * [`protocol`] takes a message through its steps, and [`parts`] tells the other parts of each.
 //! * [`order`] has the other calls that go through several parts, such as a tick.
-//! * [`own_map`], [`shared_map`], [`messages`], [`totals`] and [`feed`] have the public methods of
-//!   one part each, and [`basics`] has the rest.
+//! * [`own_map`], [`shared_map`], [`messages`], [`totals`], [`feed`] and [`warnings`] have the
+//!   public methods of one part each, and [`basics`] has the rest.
 
 // The documentation of `Host` lists its methods in the order of these modules.
 mod basics;
@@ -12,11 +12,11 @@ mod own_map;
 mod shared_map;
 
 mod feed;
-pub(crate) mod ignored;
 mod messages;
 mod order;
 mod parts;
 pub(crate) mod protocol;
+pub(crate) mod refused;
 pub(crate) mod steps;
 mod totals;
 mod unheard;
@@ -26,14 +26,15 @@ use core::fmt;
 
 use crate::data::Data;
 use crate::feed::Feed;
-use crate::host::ignored::{Ignored, RefusedMessages};
+use crate::host::refused::RefusedMessages;
 use crate::host::unheard::Unheard;
-use crate::host::warnings::Warnings;
 use crate::maps::identity::Identity;
 use crate::maps::silence::Silence;
 use crate::messages::Messages;
 use crate::round::Reconciler;
 use crate::totals::Totals;
+use crate::warnings::checks::Checks;
+use crate::warnings::queue::WarningQueue;
 
 /// One participant's state, and copies of the state of all others.
 ///
@@ -48,8 +49,8 @@ pub struct Host {
     pub(crate) messages: Messages,
     pub(crate) totals: Totals,
     unheard: Unheard,
-    pub(crate) ignored: Ignored,
-    pub(crate) warnings: Warnings,
+    checks: Checks,
+    warnings: WarningQueue,
     /// Whether the networking layer is still looking for the first other members of the cluster.
     pub(crate) is_searching: bool,
     /// Whether the host was closed, and its gossiper only hands over its last changes.

@@ -44,6 +44,8 @@ pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::{Backlog, Pusher};
 pub use crate::totals::Room;
 use crate::totals::Totals;
+pub use crate::warnings::throttle::Throttle;
+pub use crate::warnings::warning::Warning;
 pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::push::Weight;
 pub use crate::wire::receipt::{Objection, Question, Receipt};
@@ -173,12 +175,6 @@ impl Host {
         self.data.sinks.flow.as_deref().map(Flow::pace)
     }
 
-    /// Returns the limit that has last made the host skip an update, and a message about it.
-    /// Returns `None` if that has not happened since the last call.
-    pub fn take_excess(&mut self) -> Option<(Limit, String)> {
-        self.reconciler.take_excess().map(|excess| (excess.limit, excess.to_string()))
-    }
-
     /// Sets whether the changes that this host receives can be pushed on to other peers.
     pub const fn set_relaying(&mut self, is_relaying: bool) {
         self.data.sinks.outbox.is_relaying = is_relaying;
@@ -247,35 +243,23 @@ impl Host {
         version > self.data.own().max_version && self.data.state.shared().could_be_shared(version)
     }
 
-    /// Returns the new warnings about shared keys.
-    pub fn take_warnings(&mut self) -> Vec<String> {
-        let mut warnings = self.data.state.shared_map.take_warnings(self.data.state.view.shared());
-        if let Some(warning) = self.totals.take_warning(&self.data.state) {
-            warnings.push(warning);
-        }
-        warnings
-    }
+    // Warnings as texts. Released versions of the crate `plasmid` call these.
 
-    /// Returns a warning about ignored peers, or about shared keys that may be wrong. This is for a
-    /// host without a node, whose program can see all other problems in the host's counters.
+    /// The text of [`take_warning`](Host::take_warning).
     pub fn take_lost_writes(&mut self) -> Option<String> {
-        let state = &mut self.data.state;
-        let warning = self
-            .ignored
-            .take_warning(state)
-            .or_else(|| state.shared_map.take_lost_writes(state.view.shared()));
-        warning.or_else(|| self.totals.take_warning(state)).or_else(|| self.warnings.take())
+        self.take_warning().as_ref().map(Warning::to_string)
     }
 
-    /// Adds a warning for `take_lost_writes`, unless the last one of its `kind` is too recent.
+    /// The limit and the text of [`take_excess_warning`](Host::take_excess_warning).
+    pub fn take_excess(&mut self) -> Option<(Limit, String)> {
+        let warning = self.take_excess_warning()?;
+        let Warning::Excess { limit, .. } = warning else { return None };
+        Some((limit, warning.to_string()))
+    }
+
+    /// Like [`add_warning`](Host::add_warning), with `kind` as the subject.
     pub fn warn(&mut self, kind: &'static str, text: String) {
-        self.warnings.add(kind, text, self.data.state.env.elapsed_ms);
-    }
-
-    /// Describes the shared values that are *set aside*, if any: old values that this host keeps
-    /// but hides, because the cluster has deleted or replaced them.
-    pub fn set_aside_problem(&self) -> Option<String> {
-        self.data.state.shared_map.set_aside_problem(self.data.state.view.shared())
+        self.add_warning(Warning::Other { subject: kind.into(), text });
     }
 
     // Visitors.

@@ -73,6 +73,7 @@ mod state;
 mod stream;
 mod totals;
 mod visitors;
+mod warnings;
 pub mod wire;
 
 // This module comes last, so that the documentation of each type ends with its methods.
@@ -90,7 +91,7 @@ pub use gossiper::report::GossiperMember;
 pub use ground::membership::MemberState;
 pub use ground::membership::Status;
 pub use host::Host;
-pub use host::ignored::RefusedMessages;
+pub use host::refused::RefusedMessages;
 pub use host::steps::{Answer, Applied, Opening};
 pub use maps::log::subject::Update;
 pub use maps::participant::Participant;

@@ -38,7 +38,6 @@ mod write;
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
-use core::fmt;
 
 use crate::error::Limit;
 use crate::ground::outcome::Outcome;
@@ -303,19 +302,6 @@ fn note_signs_of_life(
 #[derive(Debug)]
 pub(crate) struct Excess {
     pub(crate) limit: Limit,
-    id: Box<[u8]>,
-    is_shared: bool,
-}
-
-impl fmt::Display for Excess {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let what = if self.is_shared { "the shared key" } else { "keys of the member" };
-        write!(
-            f,
-            "this host lacks {what} '{}', because of its limit {}: raise that limit, and give all \
-             hosts the same limits",
-            self.id.escape_ascii(),
-            self.limit.name(),
-        )
-    }
+    pub(crate) id: Box<[u8]>,
+    pub(crate) is_shared: bool,
 }

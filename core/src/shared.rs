@@ -33,8 +33,6 @@ mod stubs;
 pub(crate) mod view;
 pub(crate) mod writer;
 
-use alloc::format;
-use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 use core::time::Duration;
@@ -45,6 +43,7 @@ use crate::ground::clock::{Clock, Step};
 use crate::ground::events::Events;
 use crate::shared::key::SharedKey;
 use crate::shared::keys::{Counts, Index, Keys, WatchedWrite};
+use crate::shared::losses::{AffectedKeys, Losses};
 use crate::shared::own_span::OwnId;
 use crate::shared::refusal::Refusal;
 use crate::shared::remembered::Remembered;
@@ -92,7 +91,7 @@ impl SharedMap {
     }
 
     pub(crate) const fn dropped_count(&self) -> u64 {
-        self.index.losses.dropped.count
+        self.index.losses.dropped
     }
 
     pub(crate) const fn has_events(&self) -> bool {
@@ -113,7 +112,7 @@ impl SharedMap {
     pub(crate) fn on_node_started(&mut self, map: SharedRef<'_>) {
         self.writes.node_started = Some(map.now());
         // Do not warn of keys dropped while loading the file: an earlier process had dropped them.
-        self.index.losses.dropped.count = 0;
+        self.index.losses.dropped = 0;
     }
 
     /// The values below this version [may have been deleted](revivals), if the sender of a message
@@ -131,40 +130,24 @@ impl SharedMap {
         sections::of_own_span(map)
     }
 
-    pub(crate) fn take_warnings(&mut self, map: SharedRef<'_>) -> Vec<String> {
-        let (elapsed_ms, max) = (map.env.elapsed_ms, map.env.config.remembered);
-        let ahead = self.remembered().ahead_len() as u64;
-        let mut warnings =
-            self.index.losses.take_warnings(elapsed_ms, max, ahead, map.view.refusals());
-        warnings.extend(self.revivals.take_warning(elapsed_ms));
-        if !self.index.losses.has_set_aside {
-            warnings.extend(self.set_aside_problem(map));
-        }
-        self.index.losses.has_set_aside = self.remembered().dead().is_some();
-        warnings
+    pub(crate) const fn losses(&self) -> &Losses {
+        &self.index.losses
     }
 
-    pub(crate) fn take_lost_writes(&mut self, map: SharedRef<'_>) -> Option<String> {
-        let (losses, elapsed_ms) = (&mut self.index.losses, map.env.elapsed_ms);
+    /// The number of writes before the first tick that the program should know of.
+    pub(crate) fn untimed_count(&self, map: SharedRef<'_>) -> u64 {
+        let mut untimed = self.index.losses.untimed;
         if map.env.is_untimed() {
-            losses.untimed.note_time(map.now_ms());
+            // Until the first tick, only the received writes show whether there are real clocks.
+            untimed.note_time(map.now_ms());
         }
-        losses.take_lost_writes(elapsed_ms).or_else(|| self.revivals.take_warning(elapsed_ms))
+        untimed.due
     }
 
-    /// Describes the keys that are set aside, if there are any.
-    pub(crate) fn set_aside_problem(&self, map: SharedRef<'_>) -> Option<String> {
-        let (count, newest) = self.remembered().dead()?;
-        let key = map.view.get(newest)?.key.escape_ascii();
-        let keys = match count {
-            1 => format!("1 shared key, '{key}', is"),
-            _ => format!("{count} shared keys, such as '{key}', are"),
-        };
-        Some(format!(
-            "{keys} set aside: this host had an old value, which the cluster has deleted or \
-             replaced meanwhile. Run `plasmid inspect FILE --set-aside --export` on its file or \
-             snapshot to get the values. Delete a key to drop it, or set it again"
-        ))
+    /// The stored keys that this host has brought into a cluster which [may have deleted](revivals)
+    /// them.
+    pub(crate) const fn revived(&self) -> &AffectedKeys {
+        &self.revivals.revived
     }
 }
 

@@ -39,7 +39,7 @@ use crate::ground::sink::{Sink as _, Storage};
 use crate::maps::copy::Replica;
 use crate::maps::event::Event;
 use crate::shared::keys::WatchedWrite;
-use crate::shared::losses::Occurrences;
+use crate::shared::losses::AffectedKeys;
 use crate::state::view::View;
 use crate::totals::pace::Pace;
 use crate::totals::packs::PLACE_BITS;
@@ -96,8 +96,7 @@ pub(crate) struct Totals {
     pace: Pace,
     old_keys: legacy::OwnKeys,
     /// Counts the program's sets and deletes that were ignored, because their key holds a pack.
-    ignored_calls: Occurrences,
-    last_ignored_key: Vec<u8>,
+    ignored_calls: AffectedKeys,
 }
 
 // The events and ticks that the host forwards to the totals.
@@ -228,7 +227,7 @@ impl Totals {
             let ids = self.store.read(&data.state, (key, value), None).unwrap_or_default();
             self.store.adopt(data, self.pack_slot(data), self.store.unpacked(&ids))?;
         } else {
-            self.note_ignored(key);
+            self.ignored_calls.add(key);
         }
         data.state.shared_mut().keys.set_hidden(key, false);
         Ok(version)
@@ -238,25 +237,13 @@ impl Totals {
     /// so that a program can empty the map. Returns the version of the hidden pack.
     pub(crate) fn hide_pack(&mut self, data: &mut Data, key: &[u8]) -> Option<u64> {
         data.state.get_shared(key)?;
-        self.note_ignored(key);
+        self.ignored_calls.add(key);
         data.state.shared_mut().keys.set_hidden(key, true);
         data.state.shared().key(key).map(|held| held.version)
     }
 
-    fn note_ignored(&mut self, key: &[u8]) {
-        self.ignored_calls.count += 1;
-        self.last_ignored_key = key.into();
-    }
-
-    /// Returns the warning about the calls that have left a pack as it is, if one is due.
-    pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
-        let count = self.ignored_calls.take(view.env.elapsed_ms)?;
-        let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
-        Some(format!(
-            "the shared key '{}'{more} stays in the cluster as it is, because it holds totals. To \
-             end totals, call their `clear` or `clear_all`",
-            self.last_ignored_key.escape_ascii()
-        ))
+    pub(crate) const fn ignored_calls(&self) -> &AffectedKeys {
+        &self.ignored_calls
     }
 }
 

@@ -69,12 +69,13 @@ mod secrets;
 mod store;
 mod sys;
 mod text_file;
-mod throttle;
 mod wake;
 
 #[doc(hidden)]
 pub mod deprecated;
 
+#[doc(hidden)]
+pub use plasmid_core::internal::Throttle;
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, GossiperConfig,
     GossiperMember, Limit, Limits, LocalState, MAX_ADDRESS_BYTES, MAX_CURSOR_BYTES, MAX_ID_BYTES,
@@ -111,8 +112,6 @@ pub use crate::store::durable_state::DurableState;
 pub use crate::store::inspect::Inspection;
 pub use crate::stream::{Exchange, Stream};
 pub use crate::sys::exports::*;
-#[doc(hidden)]
-pub use crate::throttle::Throttle;
 pub use crate::totals::Totals;
 pub use crate::wait::news::News;
 #[doc(hidden)]

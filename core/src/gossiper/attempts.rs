@@ -12,11 +12,11 @@ use crate::gossiper::confirmation::Confirmations;
 use crate::gossiper::detector::{self, Detector};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
-use crate::gossiper::problem::Problem;
 use crate::gossiper::steps::stays;
 use crate::gossiper::{compose, partners};
 use crate::host::Host;
 use crate::round::terms::Terms;
+use crate::warnings::warning::Warning;
 use crate::wire::call::Stage;
 use crate::wire::short::ShortId;
 
@@ -43,7 +43,7 @@ impl Caller<'_> {
             // A secret that the program has added since the start takes a part of the budget.
             match host.view().syn_terms(self.pace.budget) {
                 Ok(terms) => self.send(host, &attempt, terms),
-                Err(error) => Problem::CannotSend(error).report(host),
+                Err(error) => host.add_warning(Warning::CannotSend(error)),
             }
         }
     }

@@ -11,7 +11,6 @@ use crate::gossiper::calls::Callee;
 use crate::gossiper::card::{Card, card_of, is_arriving, tag_of};
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
 use crate::gossiper::member::{Health, Member, mark};
-use crate::gossiper::problem::Problem;
 use crate::gossiper::relays::Neighbours;
 use crate::gossiper::route::Route;
 use crate::ground::membership::{MemberState, Status};
@@ -19,6 +18,7 @@ use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::random;
 use crate::state::view::View;
+use crate::warnings::warning::Warning;
 use crate::wire::short::ShortId;
 
 const MAX_EVICTED: usize = 16;
@@ -287,7 +287,10 @@ impl Members {
             && route.take_misleading(heard_at.saturating_sub(card.timeout_ms / 2))
             && let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone())
         {
-            Problem::WrongHost { id: &id, address: &card.address }.report(host);
+            host.add_warning(Warning::WrongHost {
+                id: id.to_vec(),
+                address: card.address.to_vec(),
+            });
         }
     }
 

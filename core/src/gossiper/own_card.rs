@@ -7,9 +7,9 @@ use crate::gossiper::card::{Card, MAX_DOUBTS, MAX_RELAYS, Tag, card_of};
 use crate::gossiper::config::Pace;
 use crate::gossiper::member::Member;
 use crate::gossiper::members::Members;
-use crate::gossiper::problem::Problem;
 use crate::ground::membership::Status;
 use crate::host::Host;
+use crate::warnings::warning::Warning;
 use crate::wire::short::ShortId;
 
 #[derive(Debug)]
@@ -44,7 +44,7 @@ impl OwnCard {
         }
         match host.set_card(self.card.to_string().as_bytes()) {
             Ok(_) => self.published = Some((self.card.clone(), generation)),
-            Err(error) => Problem::CannotPublish(error).report(host),
+            Err(error) => host.add_warning(Warning::CannotPublish(error)),
         }
     }
 
@@ -54,7 +54,7 @@ impl OwnCard {
             && let Some(card) = card_of(host.view(), host.data.own())
             && card.address != self.card.address
         {
-            Problem::SecondGossiper(&card.address).report(host);
+            host.add_warning(Warning::SecondGossiper { address: card.address.to_vec() });
         }
     }
 

@@ -2,12 +2,12 @@
 
 use crate::gossiper::card;
 use crate::gossiper::members::Members;
-use crate::gossiper::problem::{self, Problem};
 use crate::host::Host;
 use crate::host::protocol::take_steps;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
 use crate::shared::losses::FIRST_REAL_MS;
+use crate::warnings::warning::Warning;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
@@ -39,7 +39,12 @@ pub(super) fn take(
 ) -> (Answer, bool) {
     let refusals = host.view().shared.refusals().count;
     let Ok(answer) = take_steps(host, message, terms);
-    let has_refused = problem::report_refused_updates(host, refusals) && answer.cx.has_skipped;
+    let excess = host.take_excess_warning();
+    let is_from_future = host.shared_refusals() > refusals;
+    let has_refused = (excess.is_some() || is_from_future) && answer.cx.has_skipped;
+    if let Some(warning) = excess {
+        host.add_warning(warning);
+    }
     if message.sender.short != host.view().own_short() {
         members.on_unheard(host, Extensions::unheard(message).unwrap_or_default());
         members.on_failed(host, Extensions::failed(message).unwrap_or_default(), now);
@@ -59,7 +64,7 @@ pub(super) fn follow_corrected_clock(host: &mut Host, answer: &Message<'_>) {
         && host.data.state.own_map.acks.all(&host.view().copies).all(|version| version == 0)
         && let Err(error) = host.identity.renew_at(&mut host.data.writer(), clock.wall_ms)
     {
-        Problem::CannotPublish(error).report(host);
+        host.add_warning(Warning::CannotPublish(error));
     }
     host.pass_on();
 }

@@ -9,9 +9,8 @@ use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::feed::Feed;
 use crate::host::Host;
-use crate::host::ignored::{Ignored, RefusedMessages};
+use crate::host::refused::RefusedMessages;
 use crate::host::unheard::Unheard;
-use crate::host::warnings::Warnings;
 use crate::maps::copy::Replica;
 use crate::maps::identity::Identity;
 use crate::maps::participant::Participant;
@@ -23,6 +22,8 @@ use crate::seal::Secret;
 use crate::state::State;
 use crate::state::view::View;
 use crate::totals::Totals;
+use crate::warnings::checks::Checks;
+use crate::warnings::queue::WarningQueue;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::reserved::is_reserved;
 
@@ -51,8 +52,8 @@ impl Host {
             messages: Messages::new(&state),
             totals: Totals::new(&state),
             unheard: Unheard::default(),
-            ignored: Ignored::default(),
-            warnings: Warnings::default(),
+            checks: Checks::default(),
+            warnings: WarningQueue::default(),
             is_searching: false,
             has_stopped: false,
             refused: RefusedMessages::default(),

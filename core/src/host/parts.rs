@@ -5,12 +5,13 @@
 //! are built. A *push* delivers changes outside of a round. *Broadcasts* are the program's own
 //! messages, which travel as updates of their sender's map.
 
+use core::time::Duration;
+
 use crate::control::ReceivedPush;
 use crate::data::Data;
 use crate::data::outbox::Source;
 use crate::ground::membership::MemberState;
 use crate::host::Host;
-use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::unheard::Unheard;
 use crate::maps::event::Event;
@@ -27,6 +28,7 @@ use crate::shared::{revivals, sections};
 use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
+use crate::warnings::warning::Warning;
 use crate::wire::call::{CallSection, Stage};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
@@ -36,6 +38,8 @@ use crate::wire::short::ShortId;
 
 /// A host without a clock advances its running time by this much for each received message.
 const MESSAGE_MS: u64 = 500;
+
+const SECONDS_PER_YEAR: u64 = 31_556_952;
 
 impl Host {
     /// Completes the plan of a Syn with the data that is in the host but not in its view.
@@ -127,8 +131,8 @@ impl Host {
         }
         let Data { state, sinks } = &mut self.data;
         let standing = standing(state, &message.sender);
-        if let Some(reason) = why_ignored(state, message, answer) {
-            self.ignored.add(reason);
+        if let Some(warning) = why_ignored(state, message, answer) {
+            self.warnings.add(warning, state.env.elapsed_ms);
         }
         if answer.cx.policy.controls_flow
             && standing != Standing::Doubtful
@@ -164,7 +168,7 @@ fn report_advance(state: &mut State, short: ShortId, before: Option<(u64, u64)>)
     state.events.add(Event::Advanced { short, copy, from });
 }
 
-fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
+fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Warning> {
     let must_answer =
         message.kind == Kind::Syn && answer.cx.policy.limits_amplification && answer.cx.budget > 0;
     let has_map = || message.updates().any(|updates| !updates.is_shared && updates.to > 0);
@@ -174,9 +178,15 @@ fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Re
         && view.env.is_too_far_ahead(message.sender.generation)
         && (clock.wall_ms < FIRST_REAL_MS || has_map())
     {
-        Some(Reason::Clock)
+        let wall = Duration::from_millis(clock.wall_ms);
+        if view.is_too_early(wall) {
+            return Some(Warning::ClockFarBehind);
+        }
+        Some(Warning::PeerFarAhead { year: 1970 + wall.as_secs() / SECONDS_PER_YEAR })
+    } else if must_answer && answer.message.is_none() {
+        Some(Warning::UnpaddedRequest)
     } else {
-        (must_answer && answer.message.is_none()).then_some(Reason::Unpadded)
+        None
     }
 }
 

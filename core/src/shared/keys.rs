@@ -469,7 +469,7 @@ impl Keys<'_> {
             self.view.ledger.note_forgotten(version);
             let held = self.get(short).map(|held| SharedKey { is_hidden: false, ..held });
             let is_live = held.is_some_and(|held| self.read().value(&held).is_some());
-            self.index.losses.dropped.count += u64::from(is_live);
+            self.index.losses.dropped += u64::from(is_live);
             // Without a clock, a withheld key might never expire.
             if is_live && self.env().clock.is_some() {
                 self.mark(short, Some(Withheld::Displaced), false);

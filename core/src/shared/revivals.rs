@@ -10,13 +10,11 @@
 //! values, and the peer lacks no suspect.
 
 use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::format;
-use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
 
 use crate::shared::key::SharedKey;
-use crate::shared::losses::Occurrences;
+use crate::shared::losses::AffectedKeys;
 use crate::shared::spans::may_have_overflowed;
 use crate::shared::view::SharedView;
 use crate::wire::extensions::Extensions;
@@ -54,8 +52,8 @@ pub(super) struct Revivals {
     suspects: BTreeSet<Value>,
     /// The highest version that a peer which lacks suspects has forgotten.
     forgotten: u64,
-    /// The suspects to which no peer has objected, and the key of the last one.
-    revived: (Occurrences, Vec<u8>),
+    /// The suspects to which no peer has objected.
+    pub(super) revived: AffectedKeys,
 }
 
 impl Revivals {
@@ -101,26 +99,10 @@ impl Revivals {
     }
 
     fn count_suspects(&mut self, view: &SharedView) {
-        let (revived, last) = &mut self.revived;
         for (version, short) in mem::take(&mut self.suspects) {
             if let Some(key) = view.get(short).filter(|it| it.gossiped_version() == version) {
-                revived.count += 1;
-                *last = key.key.into();
+                self.revived.add(key.key);
             }
         }
-    }
-
-    pub(super) fn take_warning(&mut self, elapsed_ms: u64) -> Option<String> {
-        let (count, key) = (self.revived.0.take(elapsed_ms)?, self.revived.1.escape_ascii());
-        let keys = match count {
-            1 => format!("1 shared key, '{key}',"),
-            _ => format!("{count} shared keys, such as '{key}',"),
-        };
-        Some(format!(
-            "this host has brought {keys} from its data directory, state file or snapshot into a \
-             cluster that lacked them. They may have been deleted: the cluster has seen too many \
-             deletes since to tell. Check the keys, and delete them again if so. To avoid this, \
-             remove the stored state of a host that was away for long before you start it"
-        ))
     }
 }

@@ -6,13 +6,14 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use plasmid_core::internal::Throttle;
+
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::io::{Join, Note, Request};
 use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
 use crate::node::status::Status;
-use crate::throttle::Throttle;
 
 #[derive(Debug)]
 pub(crate) struct Mailbox {

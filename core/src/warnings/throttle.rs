@@ -1,7 +1,9 @@
 //! Keeps a log from repeating itself.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use alloc::borrow::ToOwned;
+use alloc::collections::BTreeMap;
+use alloc::string::String;
+use core::time::Duration;
 
 /// The minimum interval between two messages with the same subject.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
