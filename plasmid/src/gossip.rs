@@ -58,7 +58,7 @@ impl Host {
         let len = budget.max(message.len());
         if let Some(answer) = self.try_fast_path(len, |host| host.receive(message, budget))? {
             self.wake_waiters();
-            self.report_lost_writes();
+            self.report_warnings();
             return Ok(answer?);
         }
         let terms = self.terms(|view| view.datagram_terms(budget))??;
@@ -162,7 +162,7 @@ impl Host {
         }
         let answer = take_steps(&mut BriefLocks { lock, is_push }, &message, &terms)?;
         self.wake_waiters();
-        self.report_lost_writes();
+        self.report_warnings();
         lock.yield_if_contended();
         Ok(answer)
     }

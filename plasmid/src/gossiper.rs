@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use plasmid_core::internal::Warning;
 use plasmid_core::{GossiperConfig, GossiperMember, persist};
 
 use crate::error::{Error, InvalidOption};
@@ -170,7 +171,7 @@ impl Gossiper {
             })?;
         }
         host.wake_waiters();
-        host.report_lost_writes();
+        host.report_warnings();
         Ok(())
     }
 
@@ -202,14 +203,14 @@ impl Gossiper {
             if let Err(error) = self.host.tick_at(now)
                 && !matches!(error, Error::Closed)
             {
-                let text = format!("the gossiper cannot save its host: {error}");
-                self.host.lock().write(|host| host.warn("file", text))?;
+                let warning = Warning::CannotSave { reason: error.to_string() };
+                self.host.lock().write(|host| host.add_warning(warning))?;
             }
         }
         if self.ask_for_confirmations()? || must_save {
             self.drain(now, &mut datagrams)?;
         }
-        self.host.report_lost_writes();
+        self.host.report_warnings();
         Ok(datagrams)
     }
 

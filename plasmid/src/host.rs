@@ -257,7 +257,7 @@ impl Host {
         // Advance the clock even if the file has failed, because the host still gossips. With a
         // stopped clock, it would report silent participants to its peers as alive.
         self.inner.host.write(|host| host.tick(now))?;
-        self.report_lost_writes();
+        self.report_warnings();
         self.with_store(Store::maintain)
     }
 
@@ -310,7 +310,7 @@ impl Host {
             // Another thread may be closing the file. Wait for it.
             return self.with_store(|_, _| Ok(()));
         }
-        self.report_lost_writes();
+        self.report_warnings();
         self.lock().set_siblings(None);
         let saved = self.node_parts().data_dir().map_or(Ok(()), |dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
@@ -405,7 +405,7 @@ impl Drop for Inner {
             // A destructor cannot return an error, and must not panic.
             let close = || {
                 let _ = committer.with(&self.host, Store::close);
-                self.report_lost_writes();
+                self.report_warnings();
             };
             let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(close));
         }

@@ -1,4 +1,4 @@
-//! The warnings of a host about ignored messages, and about shared keys that may be wrong.
+//! Brings the warnings of a host to the program.
 
 use std::sync::atomic::Ordering;
 
@@ -15,8 +15,8 @@ impl Host {
     }
 
     /// Takes the next warning that the host has [kept](Host::keep_warnings). A warning is about
-    /// messages that the host has ignored, about shared writes that may have no effect, or about
-    /// stored keys that may have been deleted.
+    /// messages that the host has ignored, about another process with its id, about shared writes
+    /// that may have no effect, or about stored keys that may have been deleted.
     ///
     /// Call this until it returns `None`, about once a second and after [`close`](Host::close).
     /// Warnings do not pile up: the host has at most one of each kind a minute. The host of a node
@@ -40,14 +40,14 @@ impl Host {
     /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn take_warning(&self) -> Result<Option<String>, Error> {
         self.check_process()?;
-        self.lock().write(|host| if host.has_node() { None } else { host.take_lost_writes() })
+        self.lock().write(take_text)
     }
 
-    /// Returns the new warning of a host without a node. If the host is locked, returns `None` and
-    /// leaves the warning for the next call.
+    /// Like [`take_warning`](Host::take_warning), but never waits. If the host is locked, returns
+    /// `None` and leaves the warning for the next call.
     #[doc(hidden)]
     pub fn try_take_lost_writes(&self) -> Option<String> {
-        self.lock().try_write(|_| true, plasmid_core::Host::take_lost_writes).ok()?.ok()?
+        self.lock().try_write(|_| true, take_text).ok()?.ok()?
     }
 
     /// Returns the warnings of a node's host since the last call.
@@ -57,24 +57,35 @@ impl Host {
         self.lock().write(plasmid_core::Host::take_warnings).unwrap_or_default()
     }
 
-    /// Logs or shows the new warning, unless the host [keeps](Host::keep_warnings) it.
-    pub(crate) fn report_lost_writes(&self) {
-        self.inner.report_lost_writes();
+    /// Logs or shows the new warnings, unless the host [keeps](Host::keep_warnings) them.
+    pub(crate) fn report_warnings(&self) {
+        self.inner.report_warnings();
     }
 }
 
 impl Inner {
-    pub(super) fn report_lost_writes(&self) {
+    pub(super) fn report_warnings(&self) {
         if self.keeps_warnings.load(Ordering::Relaxed) {
             return;
         }
-        let Ok(Some(text)) = self.host.write(plasmid_core::Host::take_lost_writes) else {
-            return;
-        };
-        #[cfg(feature = "node")]
-        if log::log_enabled!(target: "plasmid", log::Level::Warn) {
-            return log::warn!(target: "plasmid", "{text}");
+        while let Ok(Some(text)) = self.host.write(take_text) {
+            show(&text);
         }
-        sys::show_warning(&text);
     }
+}
+
+/// Takes the next warning, unless a node takes the warnings of this host.
+fn take_text(host: &mut plasmid_core::Host) -> Option<String> {
+    if host.has_node() {
+        return None;
+    }
+    Some(host.take_warning()?.to_string())
+}
+
+fn show(text: &str) {
+    #[cfg(feature = "node")]
+    if log::log_enabled!(target: "plasmid", log::Level::Warn) {
+        return log::warn!(target: "plasmid", "{text}");
+    }
+    sys::show_warning(text);
 }

@@ -46,6 +46,8 @@
 use std::io;
 use std::path::PathBuf;
 
+use plasmid_core::internal::Warning;
+
 use crate::error::{Error, FileError};
 use crate::store::disk::{Disk, Whereabouts};
 use crate::sys::crc32c;
@@ -184,17 +186,13 @@ impl File {
 
     /// Ends the trust in this file if another program has deleted, renamed or overwritten it.
     /// Returns a warning if its directory has moved.
-    pub(crate) fn check_place(&mut self) -> Result<Option<String>, Error> {
+    pub(crate) fn check_place(&mut self) -> Result<Option<Warning>, Error> {
         match self.disk.whereabouts().map_err(|error| self.io_error("write to", &error))? {
             Whereabouts::InPlace => {}
             Whereabouts::Lost => self.is_trusted = false,
             Whereabouts::Moved => {
                 let path = self.path.clone().unwrap_or_default();
-                return Ok(Some(format!(
-                    "the directory of the state file '{}' has moved. This host still writes to \
-                     the moved file: move it back, or give the next host the new path",
-                    path.display()
-                )));
+                return Ok(Some(Warning::MovedFile { path: path.display().to_string() }));
             }
         }
         Ok(None)

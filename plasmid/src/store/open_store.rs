@@ -222,7 +222,7 @@ impl Store {
     /// Writes what a shortage has left undone, and then the host's pending changes.
     fn save(&mut self, host: &Lock) -> Result<(), Error> {
         if let Some(warning) = self.any_file()?.check_place()? {
-            host.write(|host| host.warn("moved file", warning))?;
+            host.write(|host| host.add_warning(warning))?;
         }
         if !self.any_file()?.is_trusted() {
             self.replace(host)?;
