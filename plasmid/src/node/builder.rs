@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::Secret;
-use plasmid_core::internal::Scope;
+use plasmid_core::internal::{Scope, Warning};
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
 use crate::node::Node;
-use crate::node::engine::io::{Note, Now};
+use crate::node::engine::io::Now;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
@@ -316,7 +316,7 @@ impl NodeBuilder {
         let engine = Engine::new(host.clone(), setup, now)?;
         let first_addresses = engine.reported().addresses.clone();
         let mailbox = Arc::new(Mailbox::new(host.clone(), engine.reported().clone()));
-        let notes = notes.into_iter().chain(warnings).map(Note::from).collect();
+        let notes = notes.into_iter().chain(warnings).map(Warning::from).collect();
         for text in mailbox.publish(None, notes, now.wall) {
             log::warn!(target: "plasmid", "{text}");
         }

@@ -61,7 +61,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::internal::{Control, Invitation, Weight};
+use plasmid_core::internal::{Control, Invitation, Warning, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -311,7 +311,7 @@ impl Engine {
             // Take a turn, because an answer to a peer or the shutdown may wait for this disk job.
             Event::Stored(job, result) => {
                 if let Some(text) = self.storage.on_stored(&job, &result, now) {
-                    self.commands.push_back(Command::Log(text));
+                    self.commands.push_back(Command::Log(text.into()));
                 }
                 self.problems.on_stored(result);
                 self.turn_at = now;
@@ -455,7 +455,9 @@ impl Engine {
             LinkEvent::Changed(arrival) => self.on_arrival(arrival)?,
             LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
             LinkEvent::NeedsRound(id, weight) => self.rounds.on_needed(id, weight, cx),
-            LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
+            LinkEvent::Full(max) => {
+                self.problems.complain(Warning::TooManyConnections { max }, cx.now)
+            }
             LinkEvent::CallFailed { address, error, time } => {
                 self.liveness.on_call_failed((address, time), error.kind(), cx);
                 self.discovery.on_call_failed(address, &error, cx);
@@ -598,8 +600,8 @@ impl Engine {
             Command::ReadCards => self.membership.scan_now(),
             Command::Depart => self.membership.depart(self.storage.has_file())?,
             Command::Store => self.storage.request(),
-            Command::Log(text) => self.problems.log(text),
-            Command::Complain(note) => self.problems.complain(note, now),
+            Command::Log(warning) => self.problems.log(warning),
+            Command::Complain(warning) => self.problems.complain(warning, now),
         }
         Ok(())
     }

@@ -6,11 +6,11 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use plasmid_core::internal::Throttle;
+use plasmid_core::internal::{Throttle, Warning};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::io::{Join, Note, Request};
+use crate::node::engine::io::{Join, Request};
 use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
 use crate::node::status::Status;
@@ -92,13 +92,16 @@ impl Mailbox {
     pub(crate) fn publish(
         &self,
         status: Option<(Status, Counts)>,
-        mut notes: Vec<Note>,
+        warnings: Vec<Warning>,
         at: Duration,
     ) -> Vec<String> {
         let mut state = self.state();
-        notes.retain(|note| state.events.add(&note.subject, &note.text, at));
+        let mut texts = Vec::new();
+        for warning in &warnings {
+            texts.extend(state.events.add(warning, at));
+        }
         state.events.print();
-        let is_news = status.is_some() || !notes.is_empty();
+        let is_news = status.is_some() || !texts.is_empty();
         if let Some(status) = status {
             (state.status, state.stats) = status;
         }
@@ -106,7 +109,7 @@ impl Mailbox {
         if is_news {
             self.notify();
         }
-        notes.into_iter().map(|note| note.text).collect()
+        texts
     }
 
     pub(crate) fn set_stats(&self, stats: Counts) {
@@ -233,17 +236,18 @@ struct Events {
 }
 
 impl Events {
-    /// Records an event, unless one about the same `subject` is recent. Returns whether it did.
-    fn add(&mut self, subject: &str, text: &str, at: Duration) -> bool {
-        if !self.throttle.allows(subject, at) {
-            return false;
+    /// Records an event and returns its text, unless one about the same subject is recent.
+    fn add(&mut self, warning: &Warning, at: Duration) -> Option<String> {
+        if !self.throttle.allows(warning.subject(), at) {
+            return None;
         }
+        let text = warning.to_string();
         self.last += 1;
-        self.events.push_back(Event { number: self.last, at, text: text.to_owned() });
+        self.events.push_back(Event { number: self.last, at, text: text.clone() });
         if self.events.len() > MAX_EVENTS {
             self.events.pop_front();
         }
-        true
+        Some(text)
     }
 
     /// Passes the new events to the printer, until it refuses one.

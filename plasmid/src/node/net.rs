@@ -19,12 +19,13 @@ use std::time::{Duration, Instant};
 
 use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
+use plasmid_core::internal::Warning;
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Note, Now};
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::listeners::{LISTENER, Listeners};
 use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
@@ -377,7 +378,7 @@ pub(crate) fn run(driver: Driver) {
         Ok(errors) => mailbox.end(Error::Closed, errors),
         Err(error) => {
             host.lock().set_siblings(None);
-            let note = Note::from(format!("the node has stopped: {error}"));
+            let note = Warning::from(format!("the node has stopped: {error}"));
             let lines = mailbox.publish(None, vec![note], wall_clock());
             mailbox.end(error.clone(), (None, Some(error)));
             lines.iter().for_each(|line| log::warn!(target: "plasmid", "{line}"));
@@ -387,7 +388,7 @@ pub(crate) fn run(driver: Driver) {
 
 /// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
 fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Option<Error>) {
-    let notes = ending.warnings.into_iter().map(Note::from).collect();
+    let notes = ending.warnings.into_iter().map(Warning::from).collect();
     for line in mailbox.publish(None, notes, wall_clock()) {
         if !mailbox.has_listener() && !log::log_enabled!(target: "plasmid", log::Level::Warn) {
             // Nobody reads the events of this node, and this is the last chance to be heard.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::Control;
+use plasmid_core::internal::{Control, Warning};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::tag::Tag;
-use crate::node::engine::io::{Action, LinkId, Note, RingStep};
+use crate::node::engine::io::{Action, LinkId, RingStep};
 use crate::node::engine::links::link::{CloseReason, Hold};
 use crate::receipts::Position;
 
@@ -61,9 +61,9 @@ pub(crate) enum Command {
     Depart,
     /// Store all that the host holds now.
     Store,
-    Log(String),
+    Log(Warning),
     /// Log this, and list it as a problem for a while.
-    Complain(Note),
+    Complain(Warning),
 }
 
 /// The urgency with which a round should start.

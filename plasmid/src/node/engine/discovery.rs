@@ -227,7 +227,7 @@ impl Discovery {
     pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, cx: &mut Context) {
         let problem = self.lookups.finish(seed, found);
         if let Some(text) = &problem {
-            cx.ask(Command::Log(text.clone()));
+            cx.ask(Command::Log(text.clone().into()));
         }
         self.on_join(Vec::new(), cx.roster);
         self.seeds.on_looked_up(seed.to_string(), problem, self.lookups.names());

@@ -7,9 +7,10 @@
 use std::mem::take;
 use std::time::Duration;
 
+use plasmid_core::internal::Warning;
+
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::refusals;
 use crate::node::engine::times::{LAG_STEP, TOO_SLOW};
 
 #[derive(Debug, Default)]
@@ -48,8 +49,11 @@ impl Freshness {
     }
 
     /// Explains the problem, if the changes of a peer have waited for their link for too long.
-    pub(super) fn problem(&self) -> Option<String> {
-        (self.previous.age >= TOO_SLOW).then(|| refusals::explain_slow_link(&self.previous.sender))
+    pub(super) fn problem(&self) -> Option<Warning> {
+        if self.previous.age < TOO_SLOW {
+            return None;
+        }
+        Some(Warning::SlowLink { peer: self.previous.sender.to_vec() })
     }
 
     /// Records that a round has ended on `link`, or that a push has brought changes.

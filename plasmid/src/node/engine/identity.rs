@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::internal::Warning;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -112,8 +113,7 @@ impl Identity {
         }
         let ends = link.ends;
         if self.default.is_none() {
-            let note = refusals::explain_duplicate_id(&self.current, Some(ends.remote.ip()));
-            cx.ask(Command::Complain(note));
+            self.complain(Some(refusals::location(ends.remote.ip())), cx);
             return Ok(());
         }
         self.refusals += 1;
@@ -134,18 +134,21 @@ impl Identity {
         let is_new_twin = self.refusals > 0 && !cx.has_met_peer;
         let Some(id) = self.default.clone() else {
             if is_stuck {
-                cx.ask(Command::Complain(refusals::explain_duplicate_id(&self.current, None)));
+                self.complain(None, cx);
             }
             return Ok(());
         };
         if (should_rename || is_stuck || is_new_twin)
             && let Some(new) = self.rename(cx)?
         {
-            let (id, new) = (id.escape_ascii(), new.escape_ascii());
-            let text = format!("another node has the id {id}: this one is {new} from now on");
-            cx.ask(Command::Log(text));
+            cx.ask(Command::Log(Warning::Renamed { old: id, new }));
         }
         Ok(())
+    }
+
+    /// Reports that another process has this node's id. `location` is where it runs, if known.
+    fn complain(&self, location: Option<String>, cx: &mut Context) {
+        cx.ask(Command::Complain(Warning::DuplicateNodeId { id: self.current.clone(), location }));
     }
 
     /// Adds a random suffix to a default id, and returns the result. After a failure, the next tick

@@ -6,7 +6,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use plasmid_core::internal::Invitation;
+use plasmid_core::internal::{Invitation, Warning};
 
 use crate::error::Error;
 use crate::node::memory::Memory;
@@ -109,19 +109,6 @@ pub(crate) struct Stored {
     pub(crate) warnings: Vec<String>,
 }
 
-/// A line for the node's log. Lines about one subject are throttled together.
-#[derive(Debug)]
-pub(crate) struct Note {
-    pub(crate) subject: String,
-    pub(crate) text: String,
-}
-
-impl From<String> for Note {
-    fn from(text: String) -> Self {
-        Note { subject: text.clone(), text }
-    }
-}
-
 /// How closing has gone.
 #[derive(Debug, Default)]
 pub(crate) struct Ending {
@@ -209,7 +196,7 @@ pub(crate) enum Action {
     /// Resolve this name or read this file, without blocking.
     LookUp(Seed),
     /// Show the program the status, if it has changed, and log the notes, without blocking.
-    Report(Option<Box<Status>>, Vec<Note>),
+    Report(Option<Box<Status>>, Vec<Warning>),
     /// Close all connections and the host. This is the last action.
     Finish(Ending),
 }

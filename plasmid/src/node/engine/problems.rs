@@ -4,12 +4,14 @@ use std::mem::take;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::internal::Warning;
+
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::freshness::Freshness;
-use crate::node::engine::io::{Action, Note, Stored};
+use crate::node::engine::io::{Action, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::Roster;
@@ -19,9 +21,9 @@ use crate::node::status::{Progress, Status};
 #[derive(Debug, Default)]
 pub(super) struct Problems {
     current: Status,
-    /// The status that the program has, and the notes that it has yet to get.
+    /// The status that the program has, and the warnings that it has yet to get.
     reported: Status,
-    notes: Vec<Note>,
+    warnings: Vec<Warning>,
     has_warned_of_messages: bool,
 }
 
@@ -35,20 +37,21 @@ impl Problems {
     }
 
     pub(super) const fn next_at(&self) -> Duration {
-        if self.notes.is_empty() { Duration::MAX } else { Duration::ZERO }
+        if self.warnings.is_empty() { Duration::MAX } else { Duration::ZERO }
     }
 
-    pub(super) fn log(&mut self, note: impl Into<Note>) {
-        self.notes.push(note.into());
+    pub(super) fn log(&mut self, warning: impl Into<Warning>) {
+        self.warnings.push(warning.into());
     }
 
     /// Logs an incident, and lists it as a problem for a while.
-    pub(super) fn complain(&mut self, note: Note, now: Duration) {
-        self.current.problems.incidents.insert(note.subject.clone(), (now, note.text.clone()));
-        self.log(note);
+    pub(super) fn complain(&mut self, warning: Warning, now: Duration) {
+        let subject = warning.subject().to_owned();
+        self.current.problems.incidents.insert(subject, (now, warning.to_string()));
+        self.log(warning);
     }
 
-    /// Returns the report, if the status has changed or there are new notes.
+    /// Returns the report, if the status has changed or there are new warnings.
     pub(super) fn report(
         &mut self,
         progress: Progress,
@@ -70,9 +73,16 @@ impl Problems {
         current.has_ring = has_ring;
         if current != reported {
             reported.clone_from(current);
-            return Some(Action::Report(Some(Box::new(reported.clone())), take(&mut self.notes)));
+            return Some(Action::Report(
+                Some(Box::new(reported.clone())),
+                take(&mut self.warnings),
+            ));
         }
-        if self.notes.is_empty() { None } else { Some(Action::Report(None, take(&mut self.notes))) }
+        if self.warnings.is_empty() {
+            None
+        } else {
+            Some(Action::Report(None, take(&mut self.warnings)))
+        }
     }
 
     pub(super) fn on_stored(&mut self, result: Stored) {
@@ -88,9 +98,10 @@ impl Problems {
 
     /// Logs the limit that has last made the host skip an update. Returns whether there is one.
     pub(super) fn notice_excess(&mut self, host: &Host, now: Duration) -> Result<bool, Error> {
-        let excess = host.lock().write(plasmid_core::Host::take_excess)?;
-        let Some((limit, text)) = excess else { return Ok(false) };
-        self.complain(Note { subject: limit.name().to_owned(), text }, now);
+        let Some(warning) = host.lock().write(plasmid_core::Host::take_excess_warning)? else {
+            return Ok(false);
+        };
+        self.complain(warning, now);
         Ok(true)
     }
 
@@ -101,12 +112,7 @@ impl Problems {
             && let Some(member) = roster.up().find(|member| member.predates_messages())
         {
             self.has_warned_of_messages = true;
-            self.log(format!(
-                "the member '{}' runs plasmid 0.1.1 or earlier. Its program sees this node's \
-                 messages as keys with binary values, and can fail on them. Upgrade all members \
-                 before any sends messages",
-                member.id.escape_ascii()
-            ));
+            self.log(Warning::MemberPredatesMessages { id: member.id.to_vec() });
         }
     }
 
@@ -118,39 +124,54 @@ impl Problems {
         cx: &Context,
     ) {
         self.current.problems.expire(cx.now);
+        // The host has limited these by subject. As texts, they pass the mailbox too.
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
         self.check_messages(cx.host, cx.roster);
-        let stalled = liveness.stalled(cx);
-        let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
-        let zones = refusals::explain_zones(&cx.roster.zones_of_machine());
-        let Problems { current, notes, .. } = self;
-        let mut update = |subject: &str, old: &mut Option<String>, new: Option<String>| {
-            if *old != new
-                && let Some(text) = &new
-            {
-                notes.push(Note { subject: subject.to_owned(), text: text.clone() });
+        let stalled = stalled_members(liveness, cx);
+        let zones = different_zones(cx.roster);
+        let ring = ring.map(|text| Warning::Other { subject: "ring".into(), text });
+        let Problems { current, warnings, .. } = self;
+        // A lasting problem is logged when it begins, and when its text changes.
+        let mut update = |listed: &mut Option<String>, warning: Option<Warning>| {
+            let text = warning.as_ref().map(Warning::to_string);
+            if *listed != text {
+                warnings.extend(warning);
+                *listed = text;
             }
-            *old = new;
         };
-        update("stalled", &mut current.problems.stalled, stalled);
-        update("zone", &mut current.problems.zones, zones);
-        update("slow link", &mut current.problems.slow_link, freshness.problem());
-        update("ring", &mut current.problems.ring, ring);
+        update(&mut current.problems.stalled, stalled);
+        update(&mut current.problems.zones, zones);
+        update(&mut current.problems.slow_link, freshness.problem());
+        update(&mut current.problems.ring, ring);
     }
 
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {
         let refusal = |reason| refusals::explain(reason, link.address.ip());
         let is_scan = || refusals::is_scan(link.address.ip(), link.ends.local);
-        let note = match (link.is_outbound(), reason) {
+        let warning = match (link.is_outbound(), reason) {
             (false, CloseReason::LacksSecret) => refusal(plasmid_core::Error::Unsealed),
             (false, CloseReason::Refused(reason)) if !is_scan() => refusal(reason),
             (true, CloseReason::Parted { is_spare: false, .. }) if cx.links.linked().is_empty() => {
-                Some(refusals::explain_dismissed(link.address))
+                Some(Warning::Dismissed { address: link.address.to_string() })
             }
             _ => None,
         };
-        if let Some(note) = note {
-            self.complain(note, cx.now);
+        if let Some(warning) = warning {
+            self.complain(warning, cx.now);
         }
     }
+}
+
+fn stalled_members(liveness: &Liveness, cx: &Context) -> Option<Warning> {
+    let ids: Vec<Vec<u8>> = liveness.stalled(cx).into_iter().map(Vec::from).collect();
+    if ids.is_empty() { None } else { Some(Warning::Stalled { ids }) }
+}
+
+fn different_zones(roster: &Roster) -> Option<Warning> {
+    let zones = roster.zones_of_machine();
+    if zones.len() < 2 {
+        return None;
+    }
+    let zones = zones.into_iter().map(|(zone, id)| (zone.to_owned(), id.to_vec()));
+    Some(Warning::DifferentZones(zones.collect()))
 }

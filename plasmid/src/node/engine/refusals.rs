@@ -5,9 +5,9 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use plasmid_core::internal::Warning;
 use plasmid_core::{Config, Error, Host, Process, Rounds};
 
-use crate::node::engine::io::Note;
 use crate::node::seeds::ports;
 
 /// Whether a connection from `remote` to `local` may belong to a scan of the local ports. The
@@ -44,86 +44,19 @@ pub(super) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
 
 /// Describes why a connection from `remote` was refused, and how to fix it. Returns `None` if the
 /// client is not a node.
-pub(super) fn explain(reason: Error, remote: IpAddr) -> Option<Note> {
+pub(super) fn explain(reason: Error, remote: IpAddr) -> Option<Warning> {
     let location = location(remote);
-    let text = match reason {
-        Error::Foreign => format!(
-            "a node {location} connected, but it belongs to another cluster: if it should join, \
-             give it the cluster name of this node"
-        ),
-        Error::Unsealed => format!(
-            "a node {location} connected, but it has no secret: if it should join, give it the \
-             secret of this node"
-        ),
-        Error::UnknownSecret => format!(
-            "a node {location} connected, but with a secret that this node does not have: if it \
-             should join, give both the same secret"
-        ),
-        _ => return None,
-    };
-    Some(Note { subject: format!("{reason:?}"), text })
+    match reason {
+        Error::Foreign => Some(Warning::ForeignCaller { location }),
+        Error::Unsealed => Some(Warning::UnsealedCaller { location }),
+        Error::UnknownSecret => Some(Warning::CallerWithUnknownSecret { location }),
+        _ => None,
+    }
 }
 
-/// Returns the message for another process that uses this node's id. `other` is its address, if
-/// known.
-pub(super) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> Note {
-    let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
-    let id = id.escape_ascii();
-    let text =
-        format!("another process{location} has the id {id}, too: give each node an id of its own");
-    Note { subject: "duplicate id".into(), text }
-}
-
-/// Returns the message of a node that has had to send a peer away.
-pub(super) fn explain_full(max_inbound: usize) -> Note {
-    let text = format!(
-        "too many connections: this node accepts {max_inbound}, so raise its limit of open files, \
-         or add a node that listens"
-    );
-    Note { subject: "full".into(), text }
-}
-
-/// Returns the message of a node whose last peer has sent it away.
-pub(super) fn explain_dismissed(address: SocketAddr) -> Note {
-    let text = format!(
-        "{address} has too many connections: raise its limit of open files, or add a node that \
-         listens"
-    );
-    Note { subject: "dismissed".into(), text }
-}
-
-/// Explains a disagreement about the zone of this machine. Each zone comes with one of its nodes.
-pub(super) fn explain_zones(zones: &[(&str, &[u8])]) -> Option<String> {
-    let names =
-        zones.iter().take(3).map(|(zone, id)| format!("'{}' has {zone}", id.escape_ascii()));
-    let names = Vec::from_iter(names).join(", ");
-    (zones.len() > 1).then(|| {
-        format!("the nodes of this machine name different zones ({names}): give all the same one")
-    })
-}
-
-fn location(ip: IpAddr) -> String {
+/// Says where a caller runs, for a warning.
+pub(super) fn location(ip: IpAddr) -> String {
     if ip.is_loopback() { "on this machine".to_owned() } else { format!("at {ip}") }
-}
-
-/// Explains why members have failed although connections with them open.
-pub(super) fn explain_stalled(ids: &[&[u8]]) -> String {
-    let names = ids.iter().take(3).map(|id| format!("'{}'", id.escape_ascii()));
-    let more = (ids.len() > 3).then(|| format!("{} more", ids.len() - 3));
-    format!(
-        "connections with {} open, but then carry nothing: either the process is frozen, or the \
-         network drops large packets, so check the MTU on both machines",
-        Vec::from_iter(names.chain(more)).join(", ")
-    )
-}
-
-pub(super) fn explain_slow_link(peer: &[u8]) -> String {
-    format!(
-        "the link from '{}' is too slow for the changes, so this node falls behind: write less, or \
-         use a faster link. If several machines are behind that link, give them a zone of their \
-         own, so that each change crosses it once",
-        peer.escape_ascii()
-    )
 }
 
 #[cfg(test)]

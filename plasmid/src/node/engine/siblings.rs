@@ -77,7 +77,8 @@ impl Siblings {
                 Some(_) if setback == Setback::Shortage => "a call for shared memory has failed",
                 _ => "this node pushes over TCP, because it cannot share memory",
             };
-            cx.out.extend([Command::Log(format!("{result}: {text}")), Command::ReadCards]);
+            let warning = format!("{result}: {text}").into();
+            cx.out.extend([Command::Log(warning), Command::ReadCards]);
         }
         if self.ring.is_none() || setback == Setback::Refusal {
             self.failure = Some((setback, text));

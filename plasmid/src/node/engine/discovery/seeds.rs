@@ -146,7 +146,7 @@ impl Seeds {
         if self.untried(history).all(|at| at.ip() != seed.ip())
             && let Some(problem) = self.problems.get(&seed.to_string())
         {
-            cx.ask(Command::Log(problem.clone()));
+            cx.ask(Command::Log(problem.clone().into()));
         }
     }
 
