@@ -53,11 +53,6 @@ pub use crate::wire::scope::Scope;
 
 #[doc(hidden)]
 impl Host {
-    /// Like [`conflicts`](Host::conflicts), without those that an earlier process can explain.
-    pub const fn live_conflicts(&self) -> u64 {
-        self.identity.live_conflicts()
-    }
-
     // The life of a node.
 
     /// Whether `now` is so long before this host's start that, with this clock, the host would

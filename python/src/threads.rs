@@ -24,8 +24,6 @@ use crate::wait::interruptible;
 const INHERITED: &str = "this process has inherited the node through a fork, so it reads values \
                          that never change: start a new node after the fork";
 
-const DUPLICATE_ID: &str = "another process uses the id of this host: give each its own id";
-
 /// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
 pub(crate) struct HostHandle {
@@ -37,20 +35,11 @@ struct HostOwner {
     host: plasmid::Host,
     /// The node that gossips for the host. It is closed together with the host.
     node: Option<Arc<NodeLog>>,
-    warned: Mutex<Warned>,
+    /// Limits the lines that this binding adds to the log. The host limits its own warnings.
+    throttle: Mutex<Throttle>,
     created: Instant,
     /// The last forked process that was warned of reading the node.
     warned_child: AtomicU32,
-}
-
-/// The problems that have already been logged, so that none is logged twice.
-#[derive(Default)]
-struct Warned {
-    /// The number of received messages that revealed another process using the host's id.
-    conflicts: u64,
-    /// The number of refused writes of shared keys.
-    refusals: u64,
-    throttle: Throttle,
 }
 
 impl Drop for HostOwner {
@@ -63,7 +52,7 @@ impl Drop for HostOwner {
             // which is not allowed with a pending exception. So save and restore the exception.
             let pending = PyErr::take(py);
             match closed {
-                Ok(()) => self.log_lost_writes(py),
+                Ok(()) => self.log_new_warnings(py),
                 Err(error) => self.log_error(py, &error),
             }
             if let Some(error) = pending {
@@ -78,14 +67,13 @@ impl HostOwner {
         self.node.as_ref().map_or_else(|| self.host.close(), |log| log.node.close())
     }
 
-    /// Logs the shared writes that a host without a node may have lost. A node has its own log.
-    fn log_lost_writes(&self, py: Python<'_>) {
-        if self.node.is_none()
+    /// Logs the new warnings of a host without a node. A node has its own log. If another thread
+    /// has locked the host, the warnings wait for the next call.
+    fn log_new_warnings(&self, py: Python<'_>) {
+        while self.node.is_none()
             && let Some(text) = self.host.try_take_lost_writes()
         {
-            // A gossiper can report the same process as `new_warnings`, but with its address.
-            let subject = if text.starts_with("another process") { DUPLICATE_ID } else { &text };
-            self.warn_about(py, subject, &text);
+            self.log(py, &text);
         }
     }
 
@@ -116,31 +104,15 @@ impl HostOwner {
         }
     }
 
-    /// Returns the warnings for an id conflict and for a refused shared write, each only if it is
-    /// new since the last call.
-    fn new_warnings(&self, host: &core::Host) -> [Option<String>; 2] {
-        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
-        let (conflicts, refusals) = (host.live_conflicts(), host.shared_refusals());
-        let mut conflict = None;
-        // A node reports a conflict in its own log.
-        if conflicts > warned.conflicts && self.node.is_none() {
-            warned.conflicts = conflicts;
-            conflict = Some(DUPLICATE_ID.into());
-        }
-        let refusal = if refusals > warned.refusals { host.last_shared_refusal() } else { None };
-        warned.refusals = refusals;
-        [conflict, refusal.map(ToString::to_string)]
-    }
-
     fn warn(&self, py: Python<'_>, text: &str) {
         self.warn_about(py, text, text);
     }
 
     fn warn_about(&self, py: Python<'_>, subject: &str, text: &str) {
-        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_allowed = warned.throttle.allows(subject, self.created.elapsed());
+        let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_allowed = throttle.allows(subject, self.created.elapsed());
         // A log handler can call the host, so no lock may be held.
-        drop(warned);
+        drop(throttle);
         if is_allowed {
             self.log(py, text);
         }
@@ -158,8 +130,13 @@ impl HostOwner {
 impl HostHandle {
     pub(crate) fn new(host: plasmid::Host, node: Option<Arc<NodeLog>>, output: OutputType) -> Self {
         host.keep_warnings();
-        let (warned, warned_child) = Default::default();
-        let owner = HostOwner { host, node, warned, created: Instant::now(), warned_child };
+        let owner = HostOwner {
+            host,
+            node,
+            throttle: Mutex::default(),
+            created: Instant::now(),
+            warned_child: AtomicU32::default(),
+        };
         HostHandle { owner: Arc::new(owner), output }
     }
 
@@ -254,17 +231,9 @@ impl HostHandle {
         result.inspect_err(|error| self.owner.log_error(py, error))
     }
 
-    /// Logs a warning if a received message or a tick has revealed another process using the host's
-    /// id, or a refused or lost write of a shared key.
+    /// Logs the warnings that a received message or a tick has caused.
     pub(crate) fn log_new_warnings(&self, py: Python<'_>) {
-        self.owner.log_lost_writes(py);
-        // If another thread has locked the host, the warning is logged after the next message.
-        let Ok(Ok(texts)) = self.inner().try_read(|host| self.owner.new_warnings(host)) else {
-            return;
-        };
-        for text in texts.into_iter().flatten() {
-            self.owner.warn(py, &text);
-        }
+        self.owner.log_new_warnings(py);
     }
 
     /// Logs a warning, at most once a minute.
@@ -285,7 +254,7 @@ impl HostHandle {
             }
             _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
         };
-        Ok(self.log_if_error(py, result).map(|()| self.owner.log_lost_writes(py))?)
+        Ok(self.log_if_error(py, result).map(|()| self.owner.log_new_warnings(py))?)
     }
 
     /// Closes the host at the end of a `with` block. Does nothing in a forked child, because the
