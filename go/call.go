@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"errors"
 	"math"
-	"strings"
 	"sync"
 	"time"
 	"unsafe"
@@ -28,12 +27,13 @@ func check[Handle any](handle *Handle, result status) error {
 	failure := &Error{Code: Code(result)}
 	var text *C.plasmid_bytes
 	var slice C.plasmid_slice
-	C.plasmid_error_text(*(**C.char)(unsafe.Pointer(handle)), result, &text)
+	failed := *(**C.char)(unsafe.Pointer(handle))
+	C.plasmid_error_text(failed, result, &text)
 	defer C.plasmid_bytes_free(text)
 	C.plasmid_bytes_data(text, &slice)
 	failure.Text = cmp.Or(textOf(slice), failure.Code.name())
 	if failure.Code == ErrLimit {
-		failure.Limit = limitName(failure.Text)
+		failure.Limit = limitName(failed)
 	}
 	return failure
 }
@@ -144,12 +144,10 @@ func nameOf(names []string, number int) string {
 	return names[number-1]
 }
 
-// limitName finds the name of the limit in the text of an error. The text starts with that name, or
-// with the quoted id of a peer that refuses a write.
-func limitName(text string) string {
-	if strings.HasPrefix(text, "'") {
-		_, text, _ = strings.Cut(text, ", because its limit ")
-	}
-	name, _, _ := strings.Cut(text, " ")
-	return name
+// limitName returns the name of the limit that a call on the handle has violated, or "" if that is
+// unknown.
+func limitName(handle *C.char) string {
+	var name C.plasmid_slice
+	C.plasmid_error_limit(handle, &name, nil, nil)
+	return textOf(name)
 }

@@ -160,6 +160,19 @@ func TestTheMemberExample(t *testing.T) {
 	equal(t, stateOf(node, "example"), plasmid.StateFailed)
 }
 
+func TestARefusalNamesALimitThatTheWriterCannotMeasure(t *testing.T) {
+	cluster := newCluster()
+	ctx := patient(t)
+	more := map[string]string{"participant_bytes": "10000"}
+	member := newNode(t, plasmid.Options{Cluster: cluster, ID: "member", More: more})
+	must(member.WaitReady(ctx))
+	writer := newNode(t, plasmid.Options{Cluster: cluster})
+	must(writer.WaitReady(ctx))
+	err := writer.WaitSeen(ctx, must(writer.Set("key", make([]byte, 20000))), 0)
+	fails(t, err, plasmid.ErrLimit, "because its limit participant_bytes is 10000")
+	equal(t, err.(*plasmid.Error).Limit, "participant_bytes")
+}
+
 func TestAWriteThatTheOnlyPeerRefusesIsNotSeen(t *testing.T) {
 	cluster, ctx := newCluster(), patient(t)
 	member := newNode(t, plasmid.Options{Cluster: cluster, ID: "member"})

@@ -43,6 +43,16 @@ func TestAHostLogsItsWarnings(t *testing.T) {
 	}
 }
 
+func TestAHostWarnsOfADuplicateID(t *testing.T) {
+	var log journal
+	host := hostWith(t, plasmid.Options{ID: "twin", Logger: log.logger()})
+	time.Sleep(5 * time.Millisecond) // Only a twin that has started later is a conflict.
+	buffer := make([]byte, plasmid.DatagramBytes)
+	_, _, err := host.Receive(must(newHost(t, "twin").Initiate(buffer)), buffer)
+	succeeds(t, err)
+	equal(t, log.count("another process uses the id of this host"), 1)
+}
+
 func TestAHostWithoutALoggerPrintsItsWarnings(t *testing.T) {
 	if os.Getenv("IS_CHILD") != "" {
 		slog.SetDefault(slog.New(slog.DiscardHandler))

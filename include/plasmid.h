@@ -485,6 +485,7 @@ plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
  * - The `_error` functions return the latest error text for a status. `plasmid_error_text` does so
  *   for a handle of any type. If creating a handle fails, both the new handle and the one from
  *   which it was created have the text. `plasmid_perror` prints it.
+ * - Do not parse an error text. `plasmid_error_limit` has the details of `PLASMID_LIMIT`.
  *
  * Threads and signals
  * - Any thread can call any function. Nodes, hosts, gossipers, views and configs can be used
@@ -554,8 +555,8 @@ plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
 #define PLASMID_MALFORMED 4
 
 /**
- * A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
- * peer that refuses a write.
+ * A limit would be exceeded. The error text and `plasmid_error_limit` name the limit. Nothing has
+ * changed, unless it is a peer that refuses a write.
  */
 #define PLASMID_LIMIT 5
 
@@ -704,8 +705,9 @@ PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
 
 /**
  * Take the next warning that the host has kept. A warning is about messages that the host has
- * ignored, or about shared writes that a wrong time may have cost. Access `*text` with
- * `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on failure.
+ * ignored, about another process with its id, or about shared writes that a wrong time may have
+ * cost. Access `*text` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on
+ * failure.
  *
  * Take all warnings about once a second, and after `plasmid_host_close`. They do not pile up: the
  * host has at most one of each kind a minute.
@@ -3383,6 +3385,25 @@ PLASMID_API
 plasmid_status plasmid_error_text(const void *handle,
                                   plasmid_status status,
                                   plasmid_bytes **text);
+
+/**
+ * Get the limit of the latest `PLASMID_LIMIT` from a handle of any type. As with
+ * `plasmid_error_text`, two threads that get this status from one handle may both read the later
+ * limit.
+ *
+ * `*name` is the name of the limit, such as `key_bytes`, or `total` if a total has overflowed. Its
+ * bytes are static. `*value` is the refused value, or 0 if the host does not know it. `*max` is
+ * the nearest allowed value: the maximum, or the minimum if the value is too small. Each of the
+ * three may be NULL.
+ *
+ * Returns `PLASMID_NOT_FOUND` if no call on this handle has returned `PLASMID_LIMIT`, or if peers
+ * refuse a write for an unknown reason. This function changes no error text.
+ */
+PLASMID_API
+plasmid_status plasmid_error_limit(const void *handle,
+                                   plasmid_slice *name,
+                                   uint64_t *value,
+                                   uint64_t *max);
 
 /**
  * Like `plasmid_host_changes`, but take the fields of `plasmid_changes_options` as arguments.

@@ -728,6 +728,10 @@ plasmid_status plasmid_node_owning_host(const plasmid_node *node, plasmid_host *
 plasmid_status plasmid_error_text(const void *handle,
                                   plasmid_status status,
                                   plasmid_bytes **text);
+plasmid_status plasmid_error_limit(const void *handle,
+                                   plasmid_slice *name,
+                                   uint64_t *value,
+                                   uint64_t *max);
 plasmid_status plasmid_host_changes_with(const plasmid_host *host,
                                          const void *prefix,
                                          size_t prefix_len,

@@ -72,7 +72,7 @@ type OwnedNode = Arc<dyn Send + Sync>;
 /// The start of a handle of any type.
 pub(crate) struct Header {
     kind: &'static &'static str,
-    errors: ErrorTexts,
+    errors: LatestFailures,
 }
 
 impl Header {
@@ -137,35 +137,37 @@ impl<T: Send> Object for Mutex<T> {
     }
 }
 
-/// The latest error text for each status. With a single text per handle, another thread could
-/// replace it with the text of a different status before the caller reads it.
+/// The latest failure for each status. With a single failure per handle, another thread could
+/// replace it with that of a different status before the caller reads it.
 #[derive(Default)]
-struct ErrorTexts(Mutex<Vec<(plasmid_status, Cow<'static, str>)>>);
+struct LatestFailures(Mutex<Vec<Failure>>);
 
-impl ErrorTexts {
-    fn lock(&self) -> MutexGuard<'_, Vec<(plasmid_status, Cow<'static, str>)>> {
-        // Poisoning is harmless: texts are only replaced or copied as a whole.
+impl LatestFailures {
+    fn lock(&self) -> MutexGuard<'_, Vec<Failure>> {
+        // Poisoning is harmless: failures are only replaced or copied as a whole.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records the text of `failure`, and returns `failure`. A reference as the argument would make
-    /// successful calls copy their results to memory too.
+    /// Records `failure`, and returns it. A reference as the argument would make successful
+    /// calls copy their results to memory too.
     #[cold]
     #[inline(never)]
     fn record(&self, failure: Failure) -> Failure {
-        let (mut texts, text) = (self.lock(), failure.text.clone());
-        match texts.iter_mut().find(|(status, _)| *status == failure.status) {
-            Some(entry) => entry.1 = text,
-            None => texts.push((failure.status, text)),
+        let mut failures = self.lock();
+        match failures.iter_mut().find(|old| old.status == failure.status) {
+            Some(old) => *old = failure.clone(),
+            None => failures.push(failure.clone()),
         }
         failure
     }
 
+    fn get(&self, status: plasmid_status) -> Option<Failure> {
+        self.lock().iter().find(|failure| failure.status == status).cloned()
+    }
+
     /// Returns the latest text for `status`, or an empty string if there is none.
     fn text(&self, status: plasmid_status) -> Cow<'static, str> {
-        let texts = self.lock();
-        let entry = texts.iter().find(|entry| entry.0 == status);
-        entry.map(|(_, text)| text.clone()).unwrap_or_default()
+        self.get(status).map(|failure| failure.text).unwrap_or_default()
     }
 }
 
@@ -314,9 +316,23 @@ pub(crate) fn create<M: Handle>(
 /// `handle` must meet the requirements of [`Ref::new`].
 pub(crate) unsafe fn error_text(handle: *const c_void, status: plasmid_status) -> Outcome<String> {
     // SAFETY: the caller guarantees that `handle` is NULL or valid.
+    let failure = unsafe { latest_failure(handle, status) }?;
+    Ok(failure.map(|failure| failure.text.into_owned()).unwrap_or_default())
+}
+
+/// Returns the latest failure with `status` in a handle of any type.
+///
+/// # Safety
+///
+/// `handle` must meet the requirements of [`Ref::new`].
+pub(crate) unsafe fn latest_failure(
+    handle: *const c_void,
+    status: plasmid_status,
+) -> Outcome<Option<Failure>> {
+    // SAFETY: the caller guarantees that `handle` is NULL or valid.
     let header = unsafe { Header::of(handle) };
     let header = header.ok_or_else(|| Failure::invalid("the handle is NULL"))?;
-    Ok(header.errors.text(status).into_owned())
+    Ok(header.errors.get(status))
 }
 
 /// The object of a new handle, and the node that the handle owns.
@@ -329,7 +345,7 @@ fn put_new_handle<M: Handle>(
     place: RequiredOut<*mut M>,
     contents: Outcome<Contents<M>>,
 ) -> plasmid_status {
-    let (status, errors) = (status_of(&contents), ErrorTexts::default());
+    let (status, errors) = (status_of(&contents), LatestFailures::default());
     let (object, owned_node) = match contents {
         Ok((object, owned_node)) => (Ok(object), owned_node),
         Err(failure) => (Err(errors.record(failure)), None),

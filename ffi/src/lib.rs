@@ -20,6 +20,7 @@ mod changes;
 mod config;
 mod deprecated;
 mod durable;
+mod error_limit;
 mod exchange;
 mod exit;
 #[cfg(feature = "forced-panic")]
@@ -60,6 +61,7 @@ pub use changes::*;
 pub use config::*;
 pub use deprecated::*;
 pub use durable::*;
+pub use error_limit::*;
 pub use exchange::*;
 pub use exit::*;
 #[cfg(feature = "forced-panic")]

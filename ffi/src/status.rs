@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ffi::{CStr, c_char};
 
-use plasmid::{Error, ErrorKind};
+use plasmid::{Error, ErrorKind, ViolatedLimit};
 
 /// The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
 /// an unknown code as an error. The meaning of a code never changes.
@@ -26,8 +26,8 @@ pub const PLASMID_INVALID_ARGUMENT: plasmid_status = 3;
 /// unchanged. If a stream or an exchange returns this status, close the connection.
 pub const PLASMID_MALFORMED: plasmid_status = 4;
 
-/// A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
-/// peer that refuses a write.
+/// A limit would be exceeded. The error text and `plasmid_error_limit` name the limit. Nothing has
+/// changed, unless it is a peer that refuses a write.
 pub const PLASMID_LIMIT: plasmid_status = 5;
 
 /// Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.
@@ -124,12 +124,14 @@ pub(crate) const fn name(status: plasmid_status) -> &'static CStr {
     }
 }
 
-/// The error of a call: the status to return, and the error text to record in the handle.
+/// The error of a call: the status to return, and the details to record in the handle.
 ///
 /// Its conversions are not inlined, because every function of the interface would contain them.
 pub(crate) struct Failure {
     pub(crate) status: plasmid_status,
     pub(crate) text: Cow<'static, str>,
+    /// Boxed, because the result of every call has room for a failure.
+    pub(crate) limit: Option<Box<ViolatedLimit>>,
 }
 
 /// The result of a call.
@@ -137,7 +139,7 @@ pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
     pub(crate) fn new(status: plasmid_status, text: impl Into<Cow<'static, str>>) -> Self {
-        Failure { status, text: text.into() }
+        Failure { status, text: text.into(), limit: None }
     }
 
     pub(crate) fn not_found(text: &'static str) -> Self {
@@ -157,7 +159,7 @@ impl Clone for Failure {
     #[cold]
     #[inline(never)]
     fn clone(&self) -> Self {
-        Failure { status: self.status, text: self.text.clone() }
+        Failure { status: self.status, text: self.text.clone(), limit: self.limit.clone() }
     }
 }
 
@@ -166,7 +168,11 @@ impl<E: Into<Error>> From<E> for Failure {
     #[inline(never)]
     fn from(error: E) -> Self {
         let error = error.into();
-        Failure::new(status_of_kind(error.kind()), error.to_string())
+        Failure {
+            status: status_of_kind(error.kind()),
+            text: error.to_string().into(),
+            limit: error.limit().map(Box::new),
+        }
     }
 }
 

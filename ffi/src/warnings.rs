@@ -20,8 +20,9 @@ pub unsafe extern "C" fn plasmid_host_keep_warnings(host: *mut plasmid_host) -> 
 }
 
 /// Take the next warning that the host has kept. A warning is about messages that the host has
-/// ignored, or about shared writes that a wrong time may have cost. Access `*text` with
-/// `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on failure.
+/// ignored, about another process with its id, or about shared writes that a wrong time may have
+/// cost. Access `*text` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on
+/// failure.
 ///
 /// Take all warnings about once a second, and after `plasmid_host_close`. They do not pile up: the
 /// host has at most one of each kind a minute.

@@ -54,17 +54,7 @@ class PlasmidError extends Error {
 function convertError(error) {
   // Jest runs tests in a VM context with its own `Error` class, so `instanceof` would fail.
   if (!isNativeError(error)) return error
-  // Convert limit names to camel case, to match the options: `key_bytes` becomes `keyBytes`.
-  // Keys and ids stand in quotes, and stay as they are. The options of a gossiper have no unit.
-  const text = error.message.startsWith('LIMIT ')
-    ? error.message
-        .replace(/^((?:LIMIT limit=)?(?:interval|failure_timeout))_ms/gm, '$1')
-        .replace(
-          / '(?:\\.|[^'\\])*'|^'[^']*'|_(\w)/gm,
-          (all, letter) => letter?.toUpperCase() ?? all,
-        )
-    : error.message
-  const parts = /^([A-Z_]+)((?: \w+=\S+)*)\n([^]*)$/.exec(text)
+  const parts = /^([A-Z_]+)((?: \w+=\S+)*)\n([^]*)$/.exec(error.message)
   if (!parts) return error
   const [, code, pairs, message] = parts
   if (code === 'INVALID_ARGUMENT') return argumentError(RangeError, message)

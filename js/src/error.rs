@@ -1,6 +1,6 @@
 //! Error encoding. `../lib/errors.js` decodes each error into a `PlasmidError`.
 
-use plasmid::{Error, core};
+use plasmid::{Error, Limit, core};
 
 use crate::sys::node_errno;
 
@@ -8,14 +8,32 @@ use crate::sys::node_errno;
 /// `name=value` properties. The remaining lines are the human-readable text.
 pub(crate) fn js_error(error: impl Into<Error>) -> napi::Error {
     let error = error.into();
-    let properties = match error {
-        Error::Host(core::Error::Limit { limit, max, .. }) => {
-            format!(" limit={} max={max}", limit.name())
-        }
-        Error::Host(core::Error::Overflow) => format!(" limit=total max={}", i64::MAX),
-        Error::Refused { limit: Some((limit, _, max)), .. } => format!(" limit={limit} max={max}"),
-        Error::Host(core::Error::BudgetTooSmall { needed }) => format!(" needed={needed}"),
-        _ => error.os_code().map_or(String::new(), |code| format!(" errno={}", node_errno(code))),
+    let properties = if let Some(limit) = error.limit() {
+        format!(" limit={} max={}", limit_name(limit.name), limit.max)
+    } else if let Error::Host(core::Error::BudgetTooSmall { needed }) = error {
+        format!(" needed={needed}")
+    } else if let Some(code) = error.os_code() {
+        format!(" errno={}", node_errno(code))
+    } else {
+        String::new()
     };
-    napi::Error::from_reason(format!("{}{properties}\n{error}", error.kind().code()))
+    let text = error.text_with_limit_names(limit_name);
+    napi::Error::from_reason(format!("{}{properties}\n{text}", error.kind().code()))
+}
+
+/// Spells the name of a limit like its option: `key_bytes` becomes `keyBytes`.
+fn limit_name(mut name: &str) -> String {
+    // The options of a gossiper have no unit.
+    if name == Limit::Interval.name() || name == Limit::FailureTimeout.name() {
+        name = name.trim_end_matches("_ms");
+    }
+    let mut result = String::new();
+    let mut starts_word = false;
+    for letter in name.chars() {
+        if letter != '_' {
+            result.push(if starts_word { letter.to_ascii_uppercase() } else { letter });
+        }
+        starts_word = letter == '_';
+    }
+    result
 }

@@ -33,3 +33,14 @@ for (const [event, code] of [
     assert.match(stderr, /^plasmid: this host has made a shared write before its first tick.*\n$/)
   })
 }
+
+test('onWarning takes the warning about a duplicate id', () => {
+  const program = `
+    const { Host } = require('./lib/index.js')
+    const host = new Host('twin', { generation: 1, onWarning: console.log })
+    host.receive(new Host('twin', { generation: 2 }).initiate())`
+  const options = { cwd: `${__dirname}/..`, encoding: 'utf8' }
+  const { stdout, stderr } = spawnSync(process.execPath, ['-e', program], options)
+  assert.equal(stderr, '')
+  assert.equal(stdout, 'another process uses the id of this host: give each its own id\n')
+})

@@ -1,6 +1,7 @@
 //! The error types.
 
 pub(crate) mod kind;
+pub(crate) mod limit;
 
 use std::fmt;
 use std::io;
@@ -62,6 +63,10 @@ pub enum Error {
         /// The name of the first such limit, the size that exceeds it, and the peer's maximum.
         /// `None` if the peer does not publish its limits, or if none of them is clearly exceeded.
         limit: Option<(&'static str, u64, u64)>,
+        /// The name and the maximum of a limit whose use this host cannot measure, and which the
+        /// text gives as the cause. [`Error::limit`] returns this if `limit` is `None`.
+        #[doc(hidden)]
+        likely_limit: Option<(&'static str, u64)>,
     },
 }
 

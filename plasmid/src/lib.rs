@@ -85,6 +85,7 @@ pub use plasmid_core::{
 
 pub use crate::changes::Changes;
 pub use crate::error::kind::ErrorKind;
+pub use crate::error::limit::ViolatedLimit;
 pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::gossiper::Gossiper;
 pub use crate::host::Host;

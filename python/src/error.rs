@@ -61,16 +61,10 @@ impl From<CallError> for PyErr {
         let os_error =
             |text| (error.os_code(), text, error.path().map(|path| path.as_os_str().to_owned()));
         match (error.kind(), &error) {
-            (_, &Error::Host(core::Error::Limit { limit, value, max })) => {
-                LimitError::new_err((text, limit.name(), value, max))
-            }
-            (_, Error::Host(core::Error::Overflow)) => {
-                LimitError::new_err((text, "total", 0, i64::MAX))
-            }
-            (_, Error::Refused { limit, .. }) => {
-                let (limit, value, max) = limit.unwrap_or_default();
-                LimitError::new_err((text, limit, value, max))
-            }
+            (ErrorKind::Limit, _) => match error.limit() {
+                Some(limit) => LimitError::new_err((text, limit.name, limit.value, limit.max)),
+                None => LimitError::new_err((text, "", 0, 0)),
+            },
             (_, &Error::Host(core::Error::BudgetTooSmall { needed })) => {
                 BudgetError::new_err((text, needed))
             }

@@ -29,7 +29,7 @@ EXEMPT = {
     },
     "C": {
         "options": r"config_.*",
-        "errors": r".*_error|error_text|perror|status_name",
+        "errors": r".*_error|error_text|error_limit|perror|status_name",
         "iterating and freeing": r".*_(next|free)|bytes_data",
     },
     "C++": {

@@ -80,6 +80,36 @@ static void every_handle_has_error_texts(void) {
   plasmid_config_free(config);
 }
 
+static int has_limit(const void *handle, const char *name, uint64_t value, uint64_t max) {
+  plasmid_slice found_name;
+  uint64_t found_value = 0;
+  uint64_t found_max = 0;
+  OK(plasmid_error_limit(handle, &found_name, &found_value, &found_max));
+  return found_name.len == strlen(name) && memcmp(found_name.data, name, found_name.len) == 0 &&
+         found_value == value && found_max == max;
+}
+
+static void errors_have_their_limits(void) {
+  static char long_text[2000];
+  plasmid_host *host = new_host("a", NULL);
+  CHECK(plasmid_error_limit(host, NULL, NULL, NULL) == PLASMID_NOT_FOUND);
+  CHECK(plasmid_error_limit(NULL, NULL, NULL, NULL) == PLASMID_INVALID_ARGUMENT);
+
+  CHECK(plasmid_host_set(host, long_text, sizeof long_text, NULL, 0, NULL) == PLASMID_LIMIT);
+  CHECK(has_limit(host, "key_bytes", 2000, 1024));
+  // An error with another status keeps the limit, and a later limit replaces it.
+  CHECK(plasmid_host_set(host, NULL, 1, NULL, 0, NULL) == PLASMID_INVALID_ARGUMENT);
+  OK(plasmid_error_limit(host, NULL, NULL, NULL));
+  CHECK(plasmid_host_set(host, BYTES(""), NULL, 0, NULL) == PLASMID_LIMIT);
+  CHECK(has_limit(host, "key_bytes", 0, 1));
+
+  plasmid_host *failed = NULL;
+  CHECK(plasmid_host_new(long_text, 129, NULL, &failed) == PLASMID_LIMIT);
+  CHECK(has_limit(failed, "id_bytes", 129, 128));
+  plasmid_host_free(failed);
+  plasmid_host_free(host);
+}
+
 static void values_have_any_length(void) {
   static char value[100000];
   for (size_t i = 0; i < sizeof value; i++) value[i] = (char)(i % 127);
@@ -122,6 +152,7 @@ int main(void) {
   the_last_owner_closes_the_node();
   closing_does_not_wait_for_owners();
   every_handle_has_error_texts();
+  errors_have_their_limits();
   values_have_any_length();
   texts_of_a_node_have_any_length();
   return 0;

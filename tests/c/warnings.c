@@ -34,6 +34,28 @@ static void receive_junk(plasmid_host *host) {
   plasmid_gossiper_free(gossiper);
 }
 
+static void meet_a_twin(plasmid_host *host) {
+  // Only a twin that has started later is a conflict.
+  nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+  plasmid_host *twin = new_host("a", NULL);
+  OK(plasmid_host_set(host, BYTES("k"), BYTES("1"), NULL));
+  OK(plasmid_host_set(twin, BYTES("k"), BYTES("2"), NULL));
+  OK(plasmid_host_keep_warnings(twin));
+  exchange(twin, host);
+  plasmid_host_free(twin);
+}
+
+static void receive_a_write_from_the_future(plasmid_host *host) {
+  const uint64_t two_years = UINT64_C(730) * 24 * 3600 * 1000;
+  plasmid_host *peer = new_host("b", NULL);
+  OK(plasmid_host_keep_warnings(peer));
+  OK(plasmid_host_tick(host, now));
+  OK(plasmid_host_tick(peer, now + two_years));
+  OK(plasmid_shared_set(peer, BYTES("sale"), BYTES("on"), NULL));
+  exchange(host, peer);
+  plasmid_host_free(peer);
+}
+
 // Return what `mistake` writes to standard error.
 static const char *printed_by(void (*mistake)(plasmid_host *), plasmid_host *host) {
   begin_capture();
@@ -62,5 +84,7 @@ int main(void) {
   warns(close_without_a_tick, "before its first tick");
   warns(gossip_without_a_tick, "before its first tick");
   warns(receive_junk, "dropped a datagram");
+  warns(meet_a_twin, "another process uses the id of this host");
+  warns(receive_a_write_from_the_future, "a has refused a shared key that b wrote");
   return 0;
 }

@@ -37,8 +37,7 @@ fn cause(host: &Host, peer: &[u8], objection: Objection) -> String {
         let days = refusal.ahead.as_secs() / (24 * 3600);
         return format!(", which is {days} days ahead of its clock: correct both clocks");
     }
-    let changed = |name| Some((name, published(host, peer, name)?));
-    match exceeded.or_else(|| UNMEASURED.into_iter().find_map(changed)) {
+    match exceeded.or_else(|| likely_limit(host, peer, objection)) {
         Some((name, max)) => {
             format!(", because its limit {name} is {max}: give all hosts the same, higher limit")
         }
@@ -50,6 +49,19 @@ fn cause(host: &Host, peer: &[u8], objection: Objection) -> String {
 pub(super) fn exceeded(host: &Host, peer: &[u8], objection: Objection) -> Option<LimitUse> {
     let Objection::Refuses(subject) = objection else { return None };
     measure(host, peer, subject).into_iter().find(|limit| limit.size > limit.max)
+}
+
+/// Returns an unmeasured limit that the peer has changed, unless a clock explains its refusal.
+pub(super) fn likely_limit(
+    host: &Host,
+    peer: &[u8],
+    objection: Objection,
+) -> Option<(&'static str, u64)> {
+    let is_clock = host.last_shared_refusal().is_some_and(|refusal| refusal.refused_by == peer);
+    if is_clock || !matches!(objection, Objection::Refuses(_)) {
+        return None;
+    }
+    UNMEASURED.into_iter().find_map(|name| Some((name, published(host, peer, name)?)))
 }
 
 /// Returns a limit from the peer's card, which lists those that differ from the defaults.

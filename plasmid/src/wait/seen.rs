@@ -12,8 +12,8 @@ use crate::receipts::goal::{Confirmations, Goal};
 use crate::receipts::quorum::Quorum;
 use crate::sys::Sleep;
 use crate::wait::deadline::Deadline;
-use crate::wait::objection::{exceeded, explain};
 use crate::wake::signal::Signal;
+use crate::wait::objection::{exceeded, explain, likely_limit};
 
 /// The most members that an error names.
 const MAX_NAMES: usize = 5;
@@ -230,7 +230,11 @@ impl WaitSeen {
             let limit =
                 self.host.read(|host| objections.find_map(|(id, it)| exceeded(host, id, *it)))?;
             let limit = limit.map(|limit| (limit.name, limit.size, limit.max));
-            return Err(Error::Refused { text: self.answers()?.objections.join("; "), limit });
+            let likely_limit = self.host.read(|host| {
+                count.objections.iter().find_map(|(id, it)| likely_limit(host, id, *it))
+            })?;
+            let text = self.answers()?.objections.join("; ");
+            return Err(Error::Refused { text, limit, likely_limit });
         }
         Ok(count.is_met())
     }

@@ -11,3 +11,4 @@ mod operating;
 mod push;
 mod threads;
 mod wait_seen;
+mod warnings;
