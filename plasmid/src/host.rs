@@ -1,6 +1,10 @@
 //! The thread-safe host: creation, writes and shutdown.
 
 mod change;
+mod mark;
+mod read;
+pub(crate) mod secrets;
+pub(crate) mod shared;
 mod warnings;
 
 use std::fmt;

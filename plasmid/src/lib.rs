@@ -41,21 +41,10 @@
 // The documentation of `Host` shows its methods in the order of these modules.
 mod host;
 
-mod read;
-mod shared;
+mod transport;
 
-mod gossip;
-mod gossiper;
-mod mark;
-mod stream;
-
-mod changes;
-mod live;
-mod messages;
-mod publish;
-mod totals;
+mod features;
 mod wait;
-mod watch;
 
 #[cfg(feature = "node")]
 mod node;
@@ -65,10 +54,8 @@ mod lock;
 mod options;
 mod process;
 mod receipts;
-mod secrets;
 mod store;
 mod sys;
-mod text_file;
 mod wake;
 
 #[doc(hidden)]
@@ -83,15 +70,21 @@ pub use plasmid_core::{
     Refusal, RefusedMessages, Rounds, Secret, SecretError, Status, Update, View,
 };
 
-pub use crate::changes::Changes;
 pub use crate::error::kind::ErrorKind;
 pub use crate::error::limit::ViolatedLimit;
 pub use crate::error::{Error, FileError, InvalidOption};
-pub use crate::gossiper::Gossiper;
+pub use crate::features::changes::Changes;
+pub use crate::features::live::diff::{Diff, LiveEntry};
+pub use crate::features::live::{Diffs, Live};
+pub use crate::features::messages::Messages;
+pub use crate::features::publish::follower::Follower;
+pub use crate::features::publish::publisher::Publisher;
+pub use crate::features::publish::subscription::Subscription;
+pub use crate::features::totals::Totals;
+pub use crate::features::watch::{Watch, WatchItem};
 pub use crate::host::Host;
-pub use crate::live::diff::{Diff, LiveEntry};
-pub use crate::live::{Diffs, Live};
-pub use crate::messages::Messages;
+pub use crate::host::secrets::new_secret;
+pub use crate::host::shared::Shared;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(feature = "node")]
@@ -101,26 +94,20 @@ pub use crate::options::settings::Settings;
 pub use crate::options::value::{OptionType, OptionValue};
 pub use crate::options::values::Options;
 pub use crate::process::{new_process, was_forked};
-pub use crate::publish::follower::Follower;
-pub use crate::publish::publisher::Publisher;
-pub use crate::publish::subscription::Subscription;
 pub use crate::receipts::quorum::Quorum;
-pub use crate::secrets::new_secret;
-pub use crate::shared::Shared;
 pub use crate::store::disk::{Disk, FileDisk, Whereabouts};
 pub use crate::store::durable_state::DurableState;
 #[doc(hidden)]
 pub use crate::store::inspect::Inspection;
-pub use crate::stream::{Exchange, Stream};
 pub use crate::sys::exports::*;
-pub use crate::totals::Totals;
+pub use crate::transport::gossiper::Gossiper;
+pub use crate::transport::stream::{Exchange, Stream};
 pub use crate::wait::news::News;
 #[doc(hidden)]
 pub use crate::wait::seen::Answers;
 pub use crate::wait::seen::WaitSeen;
 #[doc(hidden)]
 pub use crate::wake::tickets::Tickets;
-pub use crate::watch::{Watch, WatchItem};
 
 #[doc(hidden)]
 #[allow(deprecated)]

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use plasmid_core::Secret;
 
 use crate::error::InvalidOption;
+use crate::options::text_file::decode;
 use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::Values;
 use crate::sys;
-use crate::text_file::decode;
 
 /// An option of a host or a node. [`Settings::options`](crate::Settings::options) lists all.
 #[derive(Debug)]

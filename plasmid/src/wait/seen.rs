@@ -12,8 +12,8 @@ use crate::receipts::goal::{Confirmations, Goal};
 use crate::receipts::quorum::Quorum;
 use crate::sys::Sleep;
 use crate::wait::deadline::Deadline;
-use crate::wake::signal::Signal;
 use crate::wait::objection::{exceeded, explain, likely_limit};
+use crate::wake::signal::Signal;
 
 /// The most members that an error names.
 const MAX_NAMES: usize = 5;

@@ -1,4 +1,4 @@
-//! Checks that neither files nor folders import in a cycle, and that the core keeps its layers.
+//! Checks that neither files nor folders import in a cycle, and that two crates keep their layers.
 //!
 //! A module can import the modules below it. If two modules need each other, they are one idea, or
 //! one of them is in the wrong place.
@@ -191,9 +191,10 @@ fn imports_form_no_cycles() {
     assert!(found.is_empty(), "these imports form cycles:\n{}", found.join("\n"));
 }
 
-/// Returns the row of each module of the core in the table of ARCHITECTURE.md.
-fn rows(page: &str) -> BTreeMap<&str, usize> {
-    let table = page.lines().skip_while(|line| !line.starts_with("| In `core/src/` |"));
+/// Returns the row of each module below `root`, in its table of ARCHITECTURE.md.
+fn rows<'a>(root: &str, page: &'a str) -> BTreeMap<&'a str, usize> {
+    let head = format!("| In `{root}` |");
+    let table = page.lines().skip_while(|line| !line.starts_with(&head));
     let mut rows = BTreeMap::new();
     for (row, line) in table.skip(2).take_while(|line| !line.is_empty()).enumerate() {
         let cell = line.split('|').nth(1).expect("a row has cells");
@@ -202,12 +203,11 @@ fn rows(page: &str) -> BTreeMap<&str, usize> {
     rows
 }
 
-#[test]
-fn each_folder_of_the_core_imports_only_those_below_it() {
-    let sources = sources();
+/// Holds the modules below `root` against their table, and returns their imports.
+fn check_layers<'a>(root: &str, sources: &'a [File]) -> Imports<'a> {
     let page = read("ARCHITECTURE.md");
-    let rows = rows(&page);
-    let mut folders = between_folders(&without_tests(imports_below("core/src/", &sources)));
+    let rows = rows(root, &page);
+    let mut folders = between_folders(&without_tests(imports_below(root, sources)));
     folders.retain(|folder, _| !folder.contains('/') && *folder != "lib");
     assert_eq!(
         Vec::from_iter(rows.keys()),
@@ -219,6 +219,18 @@ fn each_folder_of_the_core_imports_only_those_below_it() {
             assert!(rows[folder] < rows[other], "{folder} imports {other}, which is not below it");
         }
     }
+    folders
+}
+
+#[test]
+fn each_folder_of_the_crate_imports_only_those_below_it() {
+    check_layers("plasmid/src/", &sources());
+}
+
+#[test]
+fn each_folder_of_the_core_imports_only_those_below_it() {
+    let sources = sources();
+    let folders = check_layers("core/src/", &sources);
     for feature in ["feed", "messages", "totals"] {
         for other in ["round", "records", "control"] {
             assert!(

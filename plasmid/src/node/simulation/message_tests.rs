@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::{MemberState, Message, MessageKind, Status};
 
-use crate::messages::Messages;
+use crate::features::messages::Messages;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 

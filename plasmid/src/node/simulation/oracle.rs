@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use plasmid_core::MessageKind;
 
+use crate::features::messages::Messages;
 use crate::host::Host;
-use crate::messages::Messages;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::process::expect_write;
 use crate::node::simulation::tcp::Cluster;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use crate::features::totals::Totals;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
-use crate::totals::Totals;
 
 /// A total with this TTL outlasts each test.
 const TTL: Duration = Duration::from_secs(3_000);

@@ -6,7 +6,7 @@ use plasmid_core::{Mode, Rounds};
 use crate::error::Error;
 use crate::host::Host;
 use crate::receipts::Position;
-use crate::stream::{Exchange, Stream};
+use crate::transport::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 
 #[derive(Debug)]

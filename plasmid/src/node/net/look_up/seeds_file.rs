@@ -14,8 +14,8 @@ use crate::error::Error;
 use crate::node::engine::io::Found;
 use crate::node::seeds::text::{entries, lines};
 use crate::node::seeds::{Seed, SeedParser};
+use crate::options::text_file::decode;
 use crate::sys::files::{is_pipe, open_without_blocking};
-use crate::text_file::decode;
 
 /// The maximum size of a seeds file.
 const MAX_BYTES: u64 = 1 << 20;

@@ -6,11 +6,11 @@ use std::fmt;
 use plasmid_core::{Batch, Rounds};
 
 use crate::error::Error;
+use crate::features::publish::mirror;
+use crate::features::publish::selection::{Changed, Entry, Selection};
+use crate::features::publish::subscription::Subscription;
 use crate::host::Host;
 use crate::process::new_process;
-use crate::publish::mirror;
-use crate::publish::selection::{Changed, Entry, Selection};
-use crate::publish::subscription::Subscription;
 
 /// The bytes that an update needs besides its key and value, roughly.
 const UPDATE_BYTES: usize = 32;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use plasmid_core::Error::Malformed;
 
 use crate::error::Error;
-use crate::stream::Exchange;
+use crate::transport::stream::Exchange;
 
 /// The maximum size of a message to the follower. A WebSocket shows only whole messages, so even a
 /// slow link must carry one within the [timeout](crate::Follower::TIMEOUT).

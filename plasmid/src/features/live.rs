@@ -14,10 +14,10 @@ use std::time::Duration;
 use plasmid_core::wire::{cluster_hash, short_id};
 
 use crate::error::Error;
+use crate::features::live::diff::{Diff, LiveEntry};
+use crate::features::live::follow::{Followed, Scope};
 use crate::host::Host;
-use crate::live::diff::{Diff, LiveEntry};
-use crate::live::follow::{Followed, Scope};
-use crate::shared::Shared;
+use crate::host::shared::Shared;
 use crate::sys::Instant;
 use crate::wait::pause::Pause;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use plasmid_core::{Change, Filter};
 
-use crate::changes::Changes;
 use crate::error::Error;
+use crate::features::changes::Changes;
 use crate::host::Host;
 use crate::sys::Instant;
 use crate::wait::pause::Pause;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use plasmid_core::Origin;
 
 use crate::error::Error;
+use crate::features::live::diff::Diff;
+use crate::features::live::follow::{Followed, Scope};
 use crate::host::Host;
-use crate::live::diff::Diff;
-use crate::live::follow::{Followed, Scope};
 
 /// A key, and its value if it has one.
 pub(super) type Entry = (Arc<[u8]>, Option<Arc<[u8]>>);

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use plasmid_core::{Change, Filter};
 
 use crate::error::Error;
+use crate::features::live::diff::{Diff, LiveEntry};
 use crate::host::Host;
-use crate::live::diff::{Diff, LiveEntry};
 
 type Bytes = Arc<[u8]>;
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use plasmid_core::{Change, Filter, Host, Mode, Rounds, Stream};
 
 use crate::error::Error;
+use crate::features::publish::mirror;
 use crate::process::new_process;
-use crate::publish::mirror;
 
 /// A read-only map of the keys that a [`Publisher`](crate::Publisher) shows.
 ///
