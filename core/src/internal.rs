@@ -37,6 +37,7 @@ use crate::wire::short::ShortId;
 
 pub use crate::control::Control;
 pub use crate::data::outbox::Source;
+pub use crate::error::HostError;
 pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::round::lack::{Lack, Lacks};

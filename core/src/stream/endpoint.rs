@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::data::outbox::Source;
-use crate::error::Error;
+use crate::error::{Error, HostError};
 use crate::host::steps::Answer;
 use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::seal::SEALED;
@@ -159,41 +159,46 @@ impl Endpoint {
 
     /// Passes each complete message to `respond` and queues the answer. After an error, every later
     /// call returns the same error.
-    pub(super) fn receive(
+    pub(super) fn receive<E: HostError>(
         &mut self,
-        mut bytes: &[u8],
-        mut respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
+        bytes: &[u8],
+        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
+    ) -> Result<(), E> {
         if let Some(error) = self.error {
-            return Err(error);
+            return Err(error.into());
         }
-        let mut receive_all = || {
-            while let Some(frame) = self.inbound.take(&mut bytes, self.message_bytes().1)? {
-                self.receive_frame(&frame, &mut respond)?;
-            }
-            // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
-            // such as a browser may wait for a response instead of completing the frame.
-            if !self.has_peer_hello && self.inbound.is_within_frame() {
-                return Err(NO_HELLO);
-            }
-            Ok(())
-        };
-        let result = receive_all();
-        if let Err(error) = result {
-            self.error = Some(error);
+        let result = self.receive_frames(bytes, respond);
+        if let Err(error) = &result {
+            self.error = error.of_protocol();
             self.outbound = Outbound::default();
         }
         result
     }
 
-    fn receive_frame(
+    fn receive_frames<E: HostError>(
+        &mut self,
+        mut bytes: &[u8],
+        mut respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
+    ) -> Result<(), E> {
+        while let Some(frame) = self.inbound.take(&mut bytes, self.message_bytes().1)? {
+            self.receive_frame(&frame, &mut respond)?;
+        }
+        // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
+        // such as a browser may wait for a response instead of completing the frame.
+        if !self.has_peer_hello && self.inbound.is_within_frame() {
+            return Err(NO_HELLO.into());
+        }
+        Ok(())
+    }
+
+    fn receive_frame<E: HostError>(
         &mut self,
         frame: &[u8],
-        respond: &mut impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
+        respond: &mut impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
+    ) -> Result<(), E> {
         if !self.has_peer_hello {
             let [hello] = frame else {
-                return Err(NO_HELLO);
+                return Err(NO_HELLO.into());
             };
             self.has_peer_hello = true;
             self.session.accepts_compressed = hello & HELLO_COMPRESSED > 0;
@@ -204,7 +209,7 @@ impl Endpoint {
         let expected = if self.has_answered() { self.expected } else { None };
         let terms = self.terms(expected);
         if expected.is_none() && terms.pushes != Pushes::Agreed {
-            return Err(OUT_OF_TURN);
+            return Err(OUT_OF_TURN.into());
         }
         let answer = respond(frame, terms)?;
         if answer.is_cut {
@@ -238,7 +243,7 @@ impl Endpoint {
             Some(message) => self.queue(&message),
             // Every Syn is answered, unless its sender has the id of this host.
             None if expected == Some(Kind::Syn) => {
-                return Err(Error::Malformed("the peer has the same id as this host"));
+                return Err(Error::Malformed("the peer has the same id as this host").into());
             }
             None => {}
         }

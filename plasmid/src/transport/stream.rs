@@ -1,5 +1,6 @@
 //! The two ends of a byte stream, for the thread-safe host.
 
+use plasmid_core::internal::HostError;
 use plasmid_core::{Answer, Mode, Rounds, StreamTerms, Terms};
 
 use crate::error::Error;
@@ -81,47 +82,39 @@ impl Host {
         self.read(|host| (host.view().stream_terms(terms), Position::of(host, ticket)))
     }
 
-    /// Runs `receive`, which feeds bytes to a core stream or exchange. Passes it a callback that
-    /// handles each complete message with this host.
-    fn receive_on_stream(
+    /// Fails if the host is closed, inherited or poisoned. Each of these lasts, so a stream need
+    /// not remember that it has failed for such a reason.
+    fn check_usable(&self) -> Result<(), Error> {
+        self.terms(|_| ())
+    }
+
+    /// Handles one message of a stream, and notes in `delivery` what it shows of the peer.
+    fn respond_on_stream(
         &self,
         delivery: &mut Delivery,
-        receive: impl FnOnce(
-            &mut dyn FnMut(&[u8], StreamTerms) -> Result<Answer, plasmid_core::Error>,
-        ) -> Result<(), plasmid_core::Error>,
-    ) -> Result<(), Error> {
-        // Fail early if the host is closed, forked or poisoned.
-        self.terms(|_| ())?;
-        let mut failure = None;
-        let mut respond = |message: &[u8], terms: StreamTerms| {
-            let answer = self.terms_and_position(terms).and_then(|(mut terms, position)| {
-                terms.set_skipped(delivery.has_skipped());
-                let mut answer =
-                    self.respond(message, terms, |message| delivery.set_peer(message))?;
-                delivery.note_arrival(&answer);
-                // Only rounds show what the peer holds. A push answers no message of this host.
-                if answer.is_cut() {
-                    delivery.on_cut();
-                } else if !answer.is_for_push() {
-                    delivery.start_round(position);
-                    delivery.on_message(self, &mut answer)?;
-                }
-                Ok(answer)
-            });
-            answer.map_err(|error| match error {
-                Error::Host(error) => error,
-                // The callback can return only core errors. Save the real error for the caller, and
-                // abort with a placeholder.
-                error => {
-                    failure = Some(error);
-                    plasmid_core::Error::Store
-                }
-            })
-        };
-        let result = receive(&mut respond);
-        match failure {
-            Some(error) => Err(error),
-            None => Ok(result?),
+        message: &[u8],
+        terms: StreamTerms,
+    ) -> Result<Answer, Error> {
+        let (mut terms, position) = self.terms_and_position(terms)?;
+        terms.set_skipped(delivery.has_skipped());
+        let mut answer = self.respond(message, terms, |message| delivery.set_peer(message))?;
+        delivery.note_arrival(&answer);
+        // Only rounds show what the peer holds. A push answers no message of this host.
+        if answer.is_cut() {
+            delivery.on_cut();
+        } else if !answer.is_for_push() {
+            delivery.start_round(position);
+            delivery.on_message(self, &mut answer)?;
+        }
+        Ok(answer)
+    }
+}
+
+impl HostError for Error {
+    fn of_protocol(&self) -> Option<plasmid_core::Error> {
+        match self {
+            Error::Host(error) => Some(*error),
+            _ => None,
         }
     }
 }
@@ -185,7 +178,10 @@ impl Stream {
     /// same error. Also [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Stream { host, stream, delivery } = self;
-        host.receive_on_stream(delivery, |respond| stream.receive_with(bytes, respond))
+        host.check_usable()?;
+        stream.receive_through(bytes, |message, terms| {
+            host.respond_on_stream(delivery, message, terms)
+        })
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are
@@ -255,7 +251,10 @@ impl Exchange {
     /// error, and is counted in [`conflicts`](plasmid_core::Host::conflicts).
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Exchange { host, exchange, delivery } = self;
-        host.receive_on_stream(delivery, |respond| exchange.receive_with(bytes, respond))
+        host.check_usable()?;
+        exchange.receive_through(bytes, |message, terms| {
+            host.respond_on_stream(delivery, message, terms)
+        })
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are
