@@ -264,6 +264,6 @@ pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
 
 /// Whether a connection has been quiet for `time`, and no answer is outstanding.
 pub(super) fn needs_ping(link: &Link, time: Duration, now: Duration) -> bool {
-    let is_quiet = link.received.is_none_or(|(_, last)| last + time <= now);
+    let is_quiet = link.received.is_none_or(|received| received.last_at + time <= now);
     is_quiet && !link.is_waiting
 }

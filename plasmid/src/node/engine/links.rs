@@ -224,7 +224,7 @@ impl Links {
     ) -> Result<(), Error> {
         let Some(call) = self.calls.remove(&id) else { return Ok(()) };
         let endpoint = Endpoint::initiator(&self.host, call.is_unsealed)?;
-        self.add(Link::new(id, endpoint, (call.address, ends), now));
+        self.add(Link::new(id, endpoint, call.address, ends, now));
         Ok(())
     }
 
@@ -252,7 +252,7 @@ impl Links {
         if let Some(oldest) = oldest.map(|link| link.id) {
             self.remove(oldest, CloseReason::Abandoned);
         }
-        self.add(Link::new(id, Endpoint::responder(&self.host)?, (ends.remote, ends), now));
+        self.add(Link::new(id, Endpoint::responder(&self.host)?, ends.remote, ends, now));
         Ok(())
     }
 
@@ -317,7 +317,7 @@ impl Links {
             return Ok(());
         }
         let mut tell = |sign| events.push_back(LinkEvent::Sign(id, sign));
-        if link.read_signs(host, (arrivals, rounds), now, &mut tell) {
+        if link.read_signs(host, arrivals, rounds, now, &mut tell) {
             self.due.push_back(id);
         }
         if is_first && link.peer().is_some() {

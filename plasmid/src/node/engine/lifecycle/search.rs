@@ -140,7 +140,7 @@ impl Search {
     /// Keeps a caller from another machine waiting during a download.
     pub(crate) fn on_opened(&self, link: &Link, cx: &mut Context) {
         let received = self.download.and_then(|id| cx.links.get(id)?.received);
-        let is_arriving = received.is_some_and(|(_, last)| cx.now < last + GIVE_UP);
+        let is_arriving = received.is_some_and(|received| cx.now < received.last_at + GIVE_UP);
         if is_arriving && !self.phase.is_settled() && !link.is_outbound() && !link.ends.is_local() {
             cx.ask(Command::Hold(link.id, Hold::Download));
         }

@@ -92,6 +92,29 @@ pub(crate) enum Sign {
     Control(Control, Position),
 }
 
+/// The process at the other end.
+#[derive(Clone, Copy, Debug)]
+struct PeerProcess {
+    generation: u64,
+    /// A hash of its id and its generation.
+    tag: Tag,
+}
+
+/// A round that this node has started.
+#[derive(Clone, Copy, Debug)]
+struct StartedRound {
+    at: Duration,
+    /// The first round of a connection has the number 1.
+    number: u64,
+}
+
+/// The times of the first byte that has arrived, and of the last one.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Received {
+    pub(crate) first_at: Duration,
+    pub(crate) last_at: Duration,
+}
+
 /// An open connection. Other parts of the engine only ever get a shared reference to it.
 #[derive(Debug)]
 pub(crate) struct Link {
@@ -100,8 +123,7 @@ pub(crate) struct Link {
     pub(crate) ends: Ends,
     /// The address that this node has called, or else the caller's.
     pub(crate) address: SocketAddr,
-    /// The peer's generation, and its *tag*: a hash of its id and that generation.
-    tag: Option<(u64, Tag)>,
+    process: Option<PeerProcess>,
     /// The peer's short id, once the connection is ready for pushes.
     pub(crate) short: Option<ShortId>,
     /// Whether the peer is a *visitor*, which never becomes a member, like the command `plasmid`.
@@ -119,8 +141,7 @@ pub(crate) struct Link {
     /// The time of the last ping or round, and whether its answer has yet to come.
     pub(crate) asked_at: Duration,
     pub(crate) is_waiting: bool,
-    /// The time of the last round that this node has started, and the number of those rounds.
-    started: (Duration, u64),
+    last_round: Option<StartedRound>,
     /// The weight of that round.
     pub(crate) weight: Weight,
     /// The time and the size of this node's last message of a round, until it has an answer.
@@ -130,8 +151,7 @@ pub(crate) struct Link {
     bytes_since_send: usize,
     /// The last time at which this node has shown life without being asked.
     shown_at: Duration,
-    /// The times of the first byte and of the last one.
-    pub(crate) received: Option<(Duration, Duration)>,
+    pub(crate) received: Option<Received>,
     /// The last time at which a long message was under way.
     pub(crate) bulk_at: Duration,
     /// The last time at which this node has sent a long push.
@@ -143,7 +163,8 @@ impl Link {
     pub(super) fn new(
         id: LinkId,
         endpoint: Endpoint,
-        (address, ends): (SocketAddr, Ends),
+        address: SocketAddr,
+        ends: Ends,
         now: Duration,
     ) -> Self {
         Link {
@@ -151,7 +172,7 @@ impl Link {
             endpoint,
             ends,
             address,
-            tag: None,
+            process: None,
             short: None,
             is_visitor: false,
             is_proven: false,
@@ -162,7 +183,7 @@ impl Link {
             deadline: now.saturating_add(GIVE_UP),
             asked_at: now,
             is_waiting: false,
-            started: (Duration::ZERO, 0),
+            last_round: None,
             weight: Weight::Full,
             message_at: now,
             message_len: 0,
@@ -200,7 +221,7 @@ impl Link {
 
     /// The tag of the process at the other end, unless that is a visitor.
     pub(crate) fn tag(&self) -> Option<Tag> {
-        if self.is_visitor { None } else { self.tag.map(|(_, tag)| tag) }
+        if self.is_visitor { None } else { self.process.map(|process| process.tag) }
     }
 
     /// The number of complete rounds.
@@ -210,11 +231,11 @@ impl Link {
 
     /// The start of this node's last round.
     pub(crate) fn round_at(&self) -> Option<Duration> {
-        (self.started.1 > 0).then_some(self.started.0)
+        self.last_round.map(|round| round.at)
     }
 
-    pub(crate) const fn is_in_round(&self) -> bool {
-        self.started.1 > self.ended_rounds()
+    pub(crate) fn is_in_round(&self) -> bool {
+        self.last_round.is_some_and(|round| round.number > self.ended_rounds())
     }
 
     const fn ended_rounds(&self) -> u64 {
@@ -318,7 +339,7 @@ impl Link {
     pub(super) fn start_round(&mut self, weight: Weight, now: Duration) {
         if let Endpoint::Initiator(initiator) = &mut self.endpoint {
             initiator.stream.request_round(weight);
-            self.started = (now, self.ended_rounds() + 1);
+            self.last_round = Some(StartedRound { at: now, number: self.ended_rounds() + 1 });
             self.weight = weight;
             self.deadline = now + GIVE_UP;
             self.ask(now);
@@ -353,13 +374,15 @@ impl Link {
         }
         let (arrivals, result) = self.endpoint.receive(bytes);
         self.bytes_since_send += bytes.len();
-        self.received = Some((self.received.map_or(now, |(first, _)| first), now));
+        let first_at = self.received.map_or(now, |received| received.first_at);
+        self.received = Some(Received { first_at, last_at: now });
         if !arrivals.has_message || bytes.len() >= BULK_BYTES {
             self.bulk_at = now;
         }
         let generation = self.delivery().peer_generation;
-        if result.is_ok() && self.tag.is_none_or(|(known, _)| known != generation) {
-            self.tag = self.peer().map(|peer| (generation, Tag::of(peer, generation)));
+        if result.is_ok() && self.process.is_none_or(|known| known.generation != generation) {
+            let tag = self.peer().map(|peer| Tag::of(peer, generation));
+            self.process = tag.map(|tag| PeerProcess { generation, tag });
         }
         if is_new
             && !self.is_outbound()
@@ -404,65 +427,36 @@ impl Link {
     pub(super) fn read_signs(
         &mut self,
         host: &Host,
-        (arrivals, rounds): (Arrivals, u64),
+        arrivals: Arrivals,
+        rounds: u64,
         now: Duration,
         mut tell: impl FnMut(Sign),
     ) -> bool {
-        let Some(pusher) = self.endpoint.pusher_mut() else { return false };
-        let (is_pinged, needs_round) = (pusher.is_pinged(), pusher.needs_round());
-        // Earlier releases do not mark their answers.
-        let has_answer = pusher.take_answer() || !pusher.has_receipts();
-        let is_agreed = pusher.is_agreed();
-        let age = self.received.map_or(Duration::ZERO, |(first, _)| now - first);
-        self.deadline = self.deadline.max(now + GIVE_UP);
-        // The small first messages are no proof: they also pass a path that drops large packets.
-        self.is_proven |= rounds > 0 || age >= TICK;
+        let Some(pusher) = self.endpoint.pusher() else { return false };
+        let is_pinged = pusher.is_pinged();
+        let needs_round = pusher.needs_round();
         if arrivals.has_round_message {
-            (self.message_at, self.message_len) = (now, 0);
+            self.message_at = now;
+            self.message_len = 0;
             tell(Sign::RoundMessage);
         }
-
-        // A push is no answer, because pushes also arrive if only one direction works. A long
-        // transfer does count, because the answer may be queued behind it.
-        let is_busy = !arrivals.has_message || self.bytes_since_send > MIN_SPEED;
-        let has_replied = has_answer || is_busy;
-        if (has_replied || arrivals.has_round_message) && std::mem::take(&mut self.is_waiting) {
-            tell(Sign::Answered(now.saturating_sub(self.asked_at)));
-        }
-        // Rounds prove nothing while the peer lacks updates: large packets may not reach it.
-        let is_current = rounds == 0 || !self.delivery().is_lacking();
-        if self.is_proven && (has_replied || arrivals.has_round_message && is_current) {
-            tell(Sign::Heard);
-        }
+        let shows_life = self.read_life(arrivals, rounds, now, &mut tell);
         if self.is_proven && is_pinged {
             tell(Sign::Pinged);
-        }
-        // The peer's pings may be queued behind its long message, so answer without being asked.
-        let shows_life = is_busy && self.shown_at + TICK <= now;
-        if shows_life && let Some(pusher) = self.endpoint.pusher_mut() {
-            pusher.show_life();
-            self.shown_at = now;
         }
 
         let is_done = self.rounds() > rounds;
         let has_ended = is_done || arrivals.is_cut;
-        let has_more = self.peer_backlog().has_more;
-        let transfer_age = self.inflow.on_read(arrivals, has_more, !has_ended, now);
-        if transfer_age >= QUEUED {
-            tell(Sign::Backlog(transfer_age));
-        }
-
-        // Any program can listen on a local port, and must not keep this node from its seeds.
-        let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
-        let is_long = age >= PROMPT || self.bytes_since_send > MESSAGE_BYTES / 2;
-        if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
-            tell(Sign::Download);
-        }
-        if self.is_outbound() && has_ended {
-            self.deadline = Duration::MAX;
+        self.read_transfer(arrivals, has_ended, now, &mut tell);
+        self.deadline = if self.is_outbound() && has_ended {
+            Duration::MAX
         } else if !self.is_outbound() && (has_ended || is_pinged && self.rounds() > 0) {
-            self.deadline = now + IDLE;
-        }
+            now + IDLE
+        } else {
+            self.deadline.max(now + GIVE_UP)
+        };
+
+        let is_agreed = self.endpoint.pusher().is_some_and(Pusher::is_agreed);
         if is_done && is_agreed && self.short.is_none() {
             self.short = self.peer().and_then(|it| host.read(|host| host.view().short_id(it)).ok());
             tell(Sign::Pushable);
@@ -474,6 +468,69 @@ impl Link {
             tell(Sign::RoundCut);
         }
         arrivals.has_round_message || is_pinged || needs_round || shows_life
+    }
+
+    /// Tells whether the peer receives and answers. Returns whether this node must show life.
+    fn read_life(
+        &mut self,
+        arrivals: Arrivals,
+        rounds: u64,
+        now: Duration,
+        tell: &mut impl FnMut(Sign),
+    ) -> bool {
+        let Some(pusher) = self.endpoint.pusher_mut() else { return false };
+        // Earlier releases do not mark their answers.
+        let has_answer = pusher.take_answer() || !pusher.has_receipts();
+        let is_busy = !arrivals.has_message || self.bytes_since_send > MIN_SPEED;
+        // The peer's pings may be queued behind its long message, so answer without being asked.
+        let shows_life = is_busy && self.shown_at + TICK <= now;
+        if shows_life {
+            pusher.show_life();
+            self.shown_at = now;
+        }
+
+        // The small first messages are no proof: they also pass a path that drops large packets.
+        self.is_proven |= rounds > 0 || self.since_first_byte(now) >= TICK;
+        // A push is no answer, because pushes also arrive if only one direction works. A long
+        // transfer does count, because the answer may be queued behind it.
+        let has_replied = has_answer || is_busy;
+        if self.is_waiting && (has_replied || arrivals.has_round_message) {
+            self.is_waiting = false;
+            tell(Sign::Answered(now.saturating_sub(self.asked_at)));
+        }
+        // Rounds prove nothing while the peer lacks updates: large packets may not reach it.
+        let is_current = rounds == 0 || !self.delivery().is_lacking();
+        if self.is_proven && (has_replied || arrivals.has_round_message && is_current) {
+            tell(Sign::Heard);
+        }
+        shows_life
+    }
+
+    /// Tells whether the peer has a backlog, or sends a large state.
+    fn read_transfer(
+        &mut self,
+        arrivals: Arrivals,
+        has_round_ended: bool,
+        now: Duration,
+        tell: &mut impl FnMut(Sign),
+    ) {
+        let has_more = self.peer_backlog().has_more;
+        let transfer_age = self.inflow.on_read(arrivals, has_more, !has_round_ended, now);
+        if transfer_age >= QUEUED {
+            tell(Sign::Backlog(transfer_age));
+        }
+
+        // Any program can listen on a local port, and must not keep this node from its seeds.
+        let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
+        let is_long =
+            self.since_first_byte(now) >= PROMPT || self.bytes_since_send > MESSAGE_BYTES / 2;
+        if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
+            tell(Sign::Download);
+        }
+    }
+
+    fn since_first_byte(&self, now: Duration) -> Duration {
+        self.received.map_or(Duration::ZERO, |received| now - received.first_at)
     }
 
     /// Takes the next message of a round, and a push with the changes from the sources that `wants`

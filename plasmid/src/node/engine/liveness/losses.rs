@@ -155,7 +155,7 @@ impl Losses {
         if was_late && !link.ends.is_local() {
             self.cut_at = Some(now);
         }
-        let is_old = link.received.is_some_and(|(first, _)| first + GIVE_UP / 2 <= now);
+        let is_old = link.received.is_some_and(|received| received.first_at + GIVE_UP / 2 <= now);
         let is_stalled = (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven;
         if is_stalled && let Some(member) = link.tag() {
             self.path(member).trouble.stalled_at = Some(now);
