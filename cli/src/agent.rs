@@ -40,7 +40,7 @@ use tokio::sync::oneshot;
 use crate::agent::access::Access;
 use crate::agent::followers::{Followers, Publication};
 use crate::agent::routes::Site;
-use crate::agent::state::State;
+use crate::agent::state::AgentState;
 use crate::agent::token::Token;
 use crate::sys;
 use crate::text::escaped;
@@ -108,7 +108,7 @@ pub(crate) fn run(args: Args, mut settings: Settings) -> Result<(), Box<dyn Erro
 
         let serve = async {
             let Some((listener, access)) = http else { return pending().await };
-            let state = Arc::new(State::new(node.clone(), args.allow_writes)?);
+            let state = Arc::new(AgentState::new(node.clone(), args.allow_writes)?);
             server::run(listener, Site { access, state, followers: followers.clone() }).await
         };
         let serve_until_signal = async {

@@ -22,9 +22,9 @@ mod window;
 use alloc::vec::Vec;
 
 use crate::channel::receiver::Receiver;
-use crate::channel::sender::Sender;
+use crate::channel::sender::SegmentSender;
 use crate::channel::trip::Trip;
-use crate::wire::packet::{Body, Offer, Packet};
+use crate::wire::packet::{Offer, Packet, PacketBody};
 
 /// A channel makes at least this many attempts without progress. Once it is open, it also outlasts
 /// as many round trips, and as many packets at the rate of its peer.
@@ -37,7 +37,7 @@ const MAX_FIRST_TRIP_MS: u64 = 60_000;
 const MIN_TIMED_SEGMENTS: u64 = 16;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Settings {
+pub(crate) struct ChannelSettings {
     /// The size of the largest packet.
     pub(crate) packet_bytes: usize,
     /// The most that this end wants to receive. 0 is no limit.
@@ -47,7 +47,7 @@ pub(crate) struct Settings {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum ChannelStage {
     /// This end repeats its `Open`, as long as that costs no more than `credit` bytes.
     Opening {
         due: u64,
@@ -68,10 +68,10 @@ pub(crate) struct Channel {
     own: Offer,
     /// The id of the other end, or the listener until that has accepted.
     peer: u64,
-    stage: Stage,
-    sender: Sender,
+    stage: ChannelStage,
+    sender: SegmentSender,
     receiver: Receiver,
-    settings: Settings,
+    settings: ChannelSettings,
     started_at: u64,
     /// The last time at which the peer has acknowledged a further segment, or has sent a new
     /// transmission. So an end that waits for bytes lasts as long as its peer keeps trying.
@@ -86,29 +86,36 @@ impl Channel {
         listener: u64,
         trip_ms: u64,
         credit: usize,
-        settings: Settings,
+        settings: ChannelSettings,
         now: u64,
     ) -> Self {
-        let stage = Stage::Opening { due: now, attempts: 0, credit };
+        let stage = ChannelStage::Opening { due: now, attempts: 0, credit };
         Channel::new(id, listener, stage, trip_ms, settings, now)
     }
 
     /// Accepts the channel that an `Open` has offered. `id` must be hard to guess.
-    pub(crate) fn accept(id: u64, offer: Offer, settings: Settings, now: u64) -> Self {
-        let stage = Stage::Accepting { owes_answer: true };
+    pub(crate) fn accept(id: u64, offer: Offer, settings: ChannelSettings, now: u64) -> Self {
+        let stage = ChannelStage::Accepting { owes_answer: true };
         let mut channel = Channel::new(id, offer.id, stage, offer.trip_ms, settings, now);
         channel.sender.limit_rate(offer.bytes_per_second);
         channel
     }
 
-    fn new(id: u64, peer: u64, stage: Stage, trip_ms: u64, settings: Settings, now: u64) -> Self {
+    fn new(
+        id: u64,
+        peer: u64,
+        stage: ChannelStage,
+        trip_ms: u64,
+        settings: ChannelSettings,
+        now: u64,
+    ) -> Self {
         let trip_ms = trip_ms.min(MAX_FIRST_TRIP_MS);
         let trip = Trip::new(trip_ms, settings.timeout_ms / MIN_PATIENCE);
         Channel {
             own: Offer { id, bytes_per_second: settings.bytes_per_second, trip_ms },
             peer,
             stage,
-            sender: Sender::new(settings.packet_bytes - Packet::OVERHEAD, trip),
+            sender: SegmentSender::new(settings.packet_bytes - Packet::OVERHEAD, trip),
             receiver: Receiver::default(),
             settings,
             started_at: now,
@@ -119,32 +126,32 @@ impl Channel {
     /// Whether a packet is for this end.
     pub(crate) fn owns(&self, packet: &Packet<'_>) -> bool {
         match packet.body {
-            Body::Open(offer) => offer.id == self.peer,
+            PacketBody::Open(offer) => offer.id == self.peer,
             _ => packet.to == self.own.id,
         }
     }
 
     /// Handles a packet that this end [owns](Channel::owns). Returns the next bytes of the stream.
-    pub(crate) fn receive(&mut self, body: Body<'_>, now: u64) -> Vec<u8> {
+    pub(crate) fn receive(&mut self, body: PacketBody<'_>, now: u64) -> Vec<u8> {
         match (self.stage, body) {
-            (_, Body::Close) => self.stage = Stage::Closed,
-            (Stage::Accepting { .. }, Body::Open(_)) => {
-                self.stage = Stage::Accepting { owes_answer: true };
+            (_, PacketBody::Close) => self.stage = ChannelStage::Closed,
+            (ChannelStage::Accepting { .. }, PacketBody::Open(_)) => {
+                self.stage = ChannelStage::Accepting { owes_answer: true };
             }
-            (Stage::Opening { .. }, Body::Accept(offer)) => {
-                self.stage = Stage::Open;
+            (ChannelStage::Opening { .. }, PacketBody::Accept(offer)) => {
+                self.stage = ChannelStage::Open;
                 self.peer = offer.id;
                 self.progress_at = now;
                 self.sender.limit_rate(offer.bytes_per_second);
             }
-            (Stage::Accepting { .. } | Stage::Open, Body::Data(data)) => {
-                self.stage = Stage::Open;
+            (ChannelStage::Accepting { .. } | ChannelStage::Open, PacketBody::Data(data)) => {
+                self.stage = ChannelStage::Open;
                 if self.receiver.on_data(data) {
                     self.progress_at = now;
                 }
                 return self.receiver.take_bytes();
             }
-            (Stage::Open, Body::Ack(ack)) => {
+            (ChannelStage::Open, PacketBody::Ack(ack)) => {
                 let has_progress = self.sender.on_ack(ack, now);
                 if has_progress {
                     self.progress_at = now;
@@ -187,24 +194,24 @@ impl Channel {
             return if is_awaited { packet } else { None };
         }
         match self.stage {
-            Stage::Opening { due, attempts, credit } if due <= now => {
-                let packet = self.encode(Body::Open(self.own));
+            ChannelStage::Opening { due, attempts, credit } if due <= now => {
+                let packet = self.encode(PacketBody::Open(self.own));
                 let Some(credit) = credit.checked_sub(packet.len()) else {
-                    self.stage = Stage::Closed;
+                    self.stage = ChannelStage::Closed;
                     return None;
                 };
                 let due = now + self.sender.trip().retry_ms(attempts);
-                self.stage = Stage::Opening { due, attempts: attempts + 1, credit };
+                self.stage = ChannelStage::Opening { due, attempts: attempts + 1, credit };
                 Some(packet)
             }
-            Stage::Accepting { owes_answer: true } => {
-                self.stage = Stage::Accepting { owes_answer: false };
-                Some(self.encode(Body::Accept(self.own)))
+            ChannelStage::Accepting { owes_answer: true } => {
+                self.stage = ChannelStage::Accepting { owes_answer: false };
+                Some(self.encode(PacketBody::Accept(self.own)))
             }
-            Stage::Open => {
+            ChannelStage::Open => {
                 let body = match self.receiver.take_ack() {
-                    Some(ack) => Body::Ack(ack),
-                    None => Body::Data(self.sender.next_probe(now)?),
+                    Some(ack) => PacketBody::Ack(ack),
+                    None => PacketBody::Data(self.sender.next_probe(now)?),
                 };
                 Some(self.encode(body))
             }
@@ -215,9 +222,9 @@ impl Channel {
     /// The time at which [`next_signal`](Channel::next_signal) has a packet, or the channel ends.
     pub(crate) fn signal_due(&self) -> u64 {
         let due = match self.stage {
-            Stage::Opening { due, .. } => Some(due),
-            Stage::Open => self.sender.probe_due(),
-            Stage::Accepting { .. } | Stage::Closed => None,
+            ChannelStage::Opening { due, .. } => Some(due),
+            ChannelStage::Open => self.sender.probe_due(),
+            ChannelStage::Accepting { .. } | ChannelStage::Closed => None,
         };
         due.unwrap_or(u64::MAX).min(self.deadline())
     }
@@ -228,7 +235,7 @@ impl Channel {
             return None;
         }
         let data = self.sender.next_data(now)?;
-        Some(Packet { to: self.peer, body: Body::Data(data) }.encode())
+        Some(Packet { to: self.peer, body: PacketBody::Data(data) }.encode())
     }
 
     /// The time at which [`next_data`](Channel::next_data) has a packet, if none arrives.
@@ -238,19 +245,19 @@ impl Channel {
 
     /// Ends the channel at once. Returns a packet that saves the peer its wait for the timeout.
     pub(crate) fn close(&mut self) -> Option<Vec<u8>> {
-        let packet = self.is_open().then(|| self.encode(Body::Close));
-        self.stage = Stage::Closed;
+        let packet = self.is_open().then(|| self.encode(PacketBody::Close));
+        self.stage = ChannelStage::Closed;
         packet
     }
 
     /// Whether the peer has shown that it receives this end's packets, and has not closed.
     pub(crate) fn is_open(&self) -> bool {
-        self.stage == Stage::Open
+        self.stage == ChannelStage::Open
     }
 
     /// Whether an end has closed the channel, or its time is over.
     pub(crate) fn is_over(&self, now: u64) -> bool {
-        self.stage == Stage::Closed || self.deadline() <= now
+        self.stage == ChannelStage::Closed || self.deadline() <= now
     }
 
     pub(crate) const fn started_at(&self) -> u64 {
@@ -274,7 +281,7 @@ impl Channel {
         if self.receiver.count() < MIN_TIMED_SEGMENTS {
             return 0;
         }
-        let Settings { packet_bytes, bytes_per_second, .. } = self.settings;
+        let ChannelSettings { packet_bytes, bytes_per_second, .. } = self.settings;
         let own_ms = (1000 * packet_bytes as u64).checked_div(bytes_per_second).unwrap_or(0);
         window::FIRST * self.gap_ms(now).saturating_sub(own_ms)
     }
@@ -293,7 +300,7 @@ impl Channel {
         self.progress_at + patience_ms
     }
 
-    fn encode(&self, body: Body<'_>) -> Vec<u8> {
+    fn encode(&self, body: PacketBody<'_>) -> Vec<u8> {
         Packet { to: self.peer, body }.encode()
     }
 }

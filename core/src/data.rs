@@ -15,7 +15,7 @@ use crate::ground::sink::{Sink, Storage};
 use crate::maps::change::OwnChange;
 use crate::maps::copy::Replica;
 use crate::maps::own::{OwnSink, OwnWriter};
-use crate::records::queue::Queue;
+use crate::records::queue::UnsavedQueue;
 use crate::records::record::{Record, put_copy, put_spans};
 use crate::round::flow::Flow;
 use crate::seal::Secret;
@@ -120,7 +120,7 @@ impl Data {
 #[derive(Debug, Default)]
 pub(crate) struct Sinks {
     /// The records on their way to the store. `None` if the host has none.
-    pub(crate) queue: Option<Box<Queue>>,
+    pub(crate) queue: Option<Box<UnsavedQueue>>,
     /// `None` while flow control is off.
     pub(crate) flow: Option<Box<Flow>>,
     pub(crate) outbox: Outbox,

@@ -12,8 +12,8 @@ mod read_ahead;
 use alloc::vec::Vec;
 
 use crate::feed::change::{Change, Filter};
-use crate::feed::cursor::{Cursor, Start};
-use crate::feed::page::Page;
+use crate::feed::cursor::{FeedCursor, PassStart};
+use crate::feed::page::PageBuilder;
 use crate::feed::read_ahead::ReadAhead;
 use crate::state::State;
 use crate::state::view::View;
@@ -57,25 +57,27 @@ impl Feed {
         let instance_id = self.instance_id;
         let journal = &state.journal;
         let end = journal.end();
-        let is_valid = |cursor: &Cursor| match cursor.from {
+        let is_valid = |cursor: &FeedCursor| match cursor.from {
             _ if cursor.instance_id != instance_id || cursor.to > end => false,
-            Start::Position(from) | Start::Stale(from) => {
+            PassStart::Position(from) | PassStart::Stale(from) => {
                 from <= end && journal.forgotten_since(from).is_some()
             }
-            Start::Nothing => true,
+            PassStart::Nothing => true,
         };
-        let known = cursor.and_then(Cursor::decode).filter(is_valid);
+        let known = cursor.and_then(FeedCursor::decode).filter(is_valid);
         let mut list = Vec::new();
         if cursor.is_some() && known.is_none() {
             list.push(Change::Reset);
         }
         let pass = match known {
-            None => Cursor::new(instance_id, Start::Nothing, end),
-            Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
-                Cursor::new(instance_id, Start::Stale(position), end)
+            None => FeedCursor::new(instance_id, PassStart::Nothing, end),
+            Some(FeedCursor { from: PassStart::Position(position), .. })
+                if !journal.reaches(position) =>
+            {
+                FeedCursor::new(instance_id, PassStart::Stale(position), end)
             }
             // Start a new series of pages, which covers all changes that are recorded so far.
-            Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
+            Some(cursor) if cursor.progress.is_none() => FeedCursor { to: end, ..cursor },
             Some(cursor) => cursor,
         };
         // The journal merges successive changes of a map into one record. Make it start new records
@@ -83,14 +85,14 @@ impl Feed {
         state.journal.issue();
         let (lists, limit) = (&mut self.read_ahead, limit.max(1));
         let read = lists.positions(pass.ahead[0]);
-        let mut page = Page { state, shared_ms, lists, read, pass, filter, limit, list };
+        let mut page = PageBuilder { state, shared_ms, lists, read, pass, filter, limit, list };
         let progress = page.fill();
-        let Page { list, pass, .. } = page;
+        let PageBuilder { list, pass, .. } = page;
         let cursor = match progress {
-            Some(progress) => Cursor { progress: Some(progress), ..pass },
-            None => Cursor {
+            Some(progress) => FeedCursor { progress: Some(progress), ..pass },
+            None => FeedCursor {
                 ahead: [pass.ahead[1], 0],
-                ..Cursor::new(instance_id, Start::Position(pass.to), pass.to)
+                ..FeedCursor::new(instance_id, PassStart::Position(pass.to), pass.to)
             },
         };
         let more = progress.is_some() || pass.to < end;

@@ -71,11 +71,11 @@ use fastrand::Rng;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::gossiper::arrival::Arrival;
+use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::attempts::Caller;
 use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
-use crate::gossiper::catch_up::{CatchUp, Path};
-use crate::gossiper::clock::{Clock, TICK_MS};
+use crate::gossiper::catch_up::{Channels, Path};
+use crate::gossiper::clock::{CallClock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, Next, farewell_ticket};
 use crate::gossiper::detector::Detector;
@@ -91,13 +91,13 @@ use crate::gossiper::schedule::{Schedule, Turn};
 use crate::gossiper::seeds::Seeds;
 use crate::gossiper::session::Surroundings;
 use crate::gossiper::steps::stays;
-use crate::gossiper::transfer::{Goal, Outcome};
+use crate::gossiper::transfer::{Goal, TransferOutcome};
 use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
 use crate::warnings::warning::Warning;
-use crate::wire::call::Stage;
+use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Kind;
 use crate::wire::packet::Packet;
@@ -148,14 +148,14 @@ pub struct Gossiper {
     detector: Detector,
     seeds: Seeds,
     calls: Calls,
-    catch_up: CatchUp,
+    catch_up: Channels,
     pub(crate) confirmations: Confirmations,
     pushes: Pushes,
     outlet: Outlet,
     readiness: Readiness,
     traffic: Traffic,
     waiting: Waiting,
-    clock: Clock,
+    clock: CallClock,
     schedule: Schedule,
     now: u64,
     /// The earliest time at which the gossiper has work to do.
@@ -197,13 +197,13 @@ impl Gossiper {
             detector: Detector::new(host, config.address, &pace),
             seeds,
             calls: Calls::new(pace),
-            catch_up: CatchUp::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
+            catch_up: Channels::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
             confirmations: Confirmations::default(),
             outlet: Outlet::new(pace),
             readiness: Readiness::new(pace),
             traffic: Traffic::default(),
             waiting: Waiting::default(),
-            clock: Clock::new(pace),
+            clock: CallClock::new(pace),
             schedule: Schedule::new(pace),
             now: 0,
             due: 0,
@@ -276,7 +276,7 @@ impl Gossiper {
     /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
     /// silent does not become ready, unless it is one of its seeds.
     pub fn is_ready(&self) -> bool {
-        self.readiness.stage() == Stage::Ready
+        self.readiness.stage() == StartStage::Ready
     }
 
     /// Returns all members that have not left or been evicted, including this host, sorted by id.
@@ -379,7 +379,7 @@ impl Gossiper {
         steps::spare_closed_host(host, &mut message);
         let call = self.calls.on_answer(&message, bytes.len(), source, self.now);
         let is_sealed = terms.is_sealed;
-        let arrival = Arrival { message, source, len: bytes.len(), is_sealed, call };
+        let arrival = ReceivedMessage { message, source, len: bytes.len(), is_sealed, call };
         self.on_message(host, &arrival, terms);
         Ok(())
     }
@@ -389,18 +389,20 @@ impl Gossiper {
         let result = catch_up.receive(around, outlet, packet, path);
         self.calls.on_packet(len, self.now);
         match result {
-            Ok(Some(Outcome::CaughtUp { stage, .. })) => {
+            Ok(Some(TransferOutcome::CaughtUp { stage, .. })) => {
                 self.readiness.on_complete_round(stage, self.now)
             }
-            Ok(Some(Outcome::Confirmed(confirmation))) => {
+            Ok(Some(TransferOutcome::Confirmed(confirmation))) => {
                 self.confirmations.add(host, confirmation)
             }
-            Ok(Some(Outcome::Undecoded { peer, .. } | Outcome::Paused { peer })) => {
+            Ok(Some(
+                TransferOutcome::Undecoded { peer, .. } | TransferOutcome::Paused { peer },
+            )) => {
                 if let Some(callee) = self.members.callee(peer) {
                     self.waiting.add(callee, 0, false);
                 }
             }
-            Ok(Some(Outcome::Unproven) | None) => {}
+            Ok(Some(TransferOutcome::Unproven) | None) => {}
             // The packet itself was valid, and may have completed other messages before.
             Err(error) => note_refused(host, &error),
         }
@@ -408,8 +410,8 @@ impl Gossiper {
 
     /// Handles a message in this order: what it proves about its sender, its updates, what these
     /// prove about the two states, the reply, and the rest of the round.
-    fn on_message(&mut self, host: &mut Host, arrival: &Arrival<'_>, mut terms: Terms) {
-        let Arrival { message, call, .. } = arrival;
+    fn on_message(&mut self, host: &mut Host, arrival: &ReceivedMessage<'_>, mut terms: Terms) {
+        let ReceivedMessage { message, call, .. } = arrival;
         let is_loading = !self.is_ready() && self.catch_up.is_pull_flowing(self.now);
         match call {
             Some(call) => self.on_answer(host, call, message.sender.short),
@@ -453,7 +455,7 @@ impl Gossiper {
     }
 
     /// Whether to call the sender of a message for its updates, or for the proof of readiness.
-    fn needs_pull(&self, arrival: &Arrival<'_>, answer: &Answer) -> bool {
+    fn needs_pull(&self, arrival: &ReceivedMessage<'_>, answer: &Answer) -> bool {
         let is_loading = self.readiness.is_loading(self.now);
         arrival.has_more(answer, is_loading)
             || is_loading && arrival.is_ready_members_round() && !self.is_pulling()
@@ -467,7 +469,7 @@ impl Gossiper {
     fn channels<'a>(
         &'a mut self,
         host: &'a mut Host,
-    ) -> (&'a mut CatchUp, &'a mut Outlet, Surroundings<'a>) {
+    ) -> (&'a mut Channels, &'a mut Outlet, Surroundings<'a>) {
         // A host that is still loading would have to compare its whole state for each new pull.
         let has_news = self.waiting.has_news() || self.calls.is_pulling();
         let has_waiting_news = self.is_ready() && has_news;
@@ -482,7 +484,7 @@ impl Gossiper {
     }
 
     /// The called address leads to this host itself, or to another process with its id.
-    fn on_own_id(&mut self, host: &mut Host, arrival: &Arrival<'_>, answer: &Answer) {
+    fn on_own_id(&mut self, host: &mut Host, arrival: &ReceivedMessage<'_>, answer: &Answer) {
         if let Some(address) = self.calls.on_own_call(Extensions::call(&arrival.message)) {
             self.seeds.on_answer(&address, arrival.message.sender.short, self.now);
         } else if answer.is_for_twin {
@@ -492,7 +494,7 @@ impl Gossiper {
     }
 
     /// Records what a message shows about its sender and about this host's readiness.
-    fn follow_peer(&mut self, host: &mut Host, arrival: &Arrival<'_>, answer: &Answer) {
+    fn follow_peer(&mut self, host: &mut Host, arrival: &ReceivedMessage<'_>, answer: &Answer) {
         let message = &arrival.message;
         let has_gossiper = Extensions::call(message).is_some();
         if message.kind != Kind::Ack && (arrival.call.is_some() || has_gossiper) {
@@ -519,7 +521,7 @@ impl Gossiper {
     fn follow_request_to_confirm(
         &mut self,
         host: &Host,
-        arrival: &Arrival<'_>,
+        arrival: &ReceivedMessage<'_>,
         answer: &Answer,
     ) -> Option<Goal> {
         if arrival.call.as_ref()?.purpose != Purpose::Confirm {
@@ -560,7 +562,7 @@ impl Gossiper {
     fn open(
         &mut self,
         host: &mut Host,
-        arrival: &Arrival<'_>,
+        arrival: &ReceivedMessage<'_>,
         goal: Goal,
         answer: &Answer,
         reply_len: usize,
@@ -590,7 +592,7 @@ impl Gossiper {
     }
 
     /// Plans another round with the sender of a message.
-    fn pull_again(&mut self, arrival: &Arrival<'_>, has_replied: bool) {
+    fn pull_again(&mut self, arrival: &ReceivedMessage<'_>, has_replied: bool) {
         match pulls::repeat(arrival, &self.members, &self.pace) {
             Repeat::Pull(callee) => {
                 let trip_ms = arrival.full_trip_ms(self.pace.budget);
@@ -721,7 +723,7 @@ impl Gossiper {
 
     /// Starts the calls of one interval.
     fn start_rounds(&mut self, host: &mut Host) {
-        let has_searched = self.readiness.stage() == Stage::Searched;
+        let has_searched = self.readiness.stage() == StartStage::Searched;
         let has_found_nobody = has_searched && self.members.live().is_empty();
         self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
         let interval = self.clock.interval();

@@ -20,7 +20,7 @@ use crate::ground::clock::TimeSource;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
-use crate::messages::envelope::Stage;
+use crate::messages::envelope::ShutdownStage;
 use crate::persist::StoredCopies;
 use crate::round::flow::Flow;
 use crate::round::terms::Terms;
@@ -99,7 +99,7 @@ impl Host {
 
     /// Tells the peers which broadcast is this host's last, before the host leaves.
     pub fn end_messages(&mut self) {
-        self.messages.mark(&mut self.data, Stage::Closing);
+        self.messages.mark(&mut self.data, ShutdownStage::Closing);
     }
 
     /// Records that all live members have the last broadcast, so a new node can take this id.

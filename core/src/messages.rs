@@ -29,18 +29,18 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::ground::clock::Step;
+use crate::ground::clock::ClockStep;
 use crate::ground::membership::{MemberState, Status};
 use crate::maps::event::Event;
 use crate::messages::arrivals::AgeReport;
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
-use crate::messages::envelope::{Content, KEPT_MS, KEPT_RANGE_MS, Stage};
+use crate::messages::envelope::{Content, KEPT_MS, KEPT_RANGE_MS, ShutdownStage};
 use crate::messages::inbox::{GONE_US, Inbox};
 use crate::messages::poster::Poster;
 use crate::messages::queues::ReaderId;
 use crate::messages::section::Facts;
-use crate::messages::start::{Arrival, Start};
+use crate::messages::start::{ArrivalClocks, ReaderStart};
 use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
@@ -101,7 +101,7 @@ impl Messages {
     }
 
     pub(crate) fn subscribe(&mut self, view: &View, prefix: &[u8]) -> ReaderId {
-        self.inbox.queues.open(prefix, Start::now(view, self.created_us))
+        self.inbox.queues.open(prefix, ReaderStart::now(view, self.created_us))
     }
 
     pub(crate) fn unsubscribe(&mut self, reader: ReaderId) {
@@ -117,7 +117,7 @@ impl Messages {
 impl Messages {
     /// Writes into the host's map which message was its last, if it has sent any. If that write
     /// fails, the readers at its peers get a gap.
-    pub(crate) fn mark(&mut self, data: &mut Data, stage: Stage) {
+    pub(crate) fn mark(&mut self, data: &mut Data, stage: ShutdownStage) {
         let _ = self.poster.mark(data, stage);
     }
 
@@ -154,9 +154,9 @@ impl Messages {
     }
 
     /// Follows the clock. Deletes this host's old messages, and drops those of silent senders.
-    pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: Step) {
+    pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: ClockStep) {
         let (before, wall_us) = (data.state.copies.senders.ticked, 1000 * wall_ms);
-        if step == Step::First {
+        if step == ClockStep::First {
             data.state.view.copies.senders.ticked = before.set_to(wall_us);
             self.adopt(data);
             self.poster.report_lost(data);
@@ -344,7 +344,7 @@ impl Messages {
         let Some(at) = self.open.iter().position(|it| it.0 == number) else { return };
         let Some((_, Ages { acquaintance_ms, lines, .. })) = self.open.remove(at) else { return };
         for line in lines.iter().filter(|line| !line.gone.is_empty()) {
-            let arrival = Arrival { now: view.moment(), clock: line.clock, acquaintance_ms };
+            let arrival = ArrivalClocks { now: view.moment(), clock: line.clock, acquaintance_ms };
             // A removed sender with this host's id has ended before any reader here began.
             if line.gone != view.id()
                 && let Some(last) = line.omitted

@@ -52,8 +52,8 @@ use crate::round::grant::Grant;
 use crate::round::sample::Sample;
 use crate::round::sizing::Sizing;
 use crate::round::sweep::Sweep;
-use crate::round::terms::{Pushes, Terms};
-use crate::round::write::Draft;
+use crate::round::terms::{PushMode, Terms};
+use crate::round::write::MessageDraft;
 use crate::state::State;
 use crate::state::held::Held;
 use crate::state::view::View;
@@ -129,7 +129,7 @@ impl Reconciler {
         let mut held = None;
         // If the stream pushes each change at once, the peer already has the host's new updates.
         if !terms.stream.is_pull
-            && terms.stream.pushes != Pushes::Agreed
+            && terms.stream.pushes != PushMode::Agreed
             && let Some(peer) = terms.stream.peer
             && let Some(acked) = state.own_map.acks.of(&state.copies, peer)
             && own_updates(state, acked).is_some()
@@ -148,7 +148,7 @@ pub(crate) fn syn(
     terms: &Terms,
     extensions: &mut Extensions<'_>,
 ) -> Vec<u8> {
-    let draft = Draft {
+    let draft = MessageDraft {
         kind: Kind::Syn,
         peer: None,
         missing: plan.held.and_then(|held| own_updates(view, held)).into_iter().collect(),

@@ -39,10 +39,10 @@ use core::time::Duration;
 
 use crate::config::Config;
 use crate::ground::Ground;
-use crate::ground::clock::{Clock, Step};
+use crate::ground::clock::{Clock, ClockStep};
 use crate::ground::events::Events;
 use crate::shared::key::SharedKey;
-use crate::shared::keys::{Counts, Index, Keys, WatchedWrite};
+use crate::shared::keys::{KeyCounts, KeyIndex, Keys, WatchedWrite};
 use crate::shared::losses::{AffectedKeys, Losses};
 use crate::shared::own_span::OwnId;
 use crate::shared::refusal::Refusal;
@@ -52,21 +52,21 @@ use crate::shared::stamp::version_at;
 use crate::shared::view::{SharedRef, SharedView};
 use crate::shared::writer::{SharedSink, SharedWriter, Writes};
 use crate::wire::extensions::Extensions;
-use crate::wire::ledger::{Objection, Outline, Span};
+use crate::wire::ledger::{LedgerObjection, Outline, Span};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{ShortId, shared_short_id};
 
 /// The parts of the shared map that snapshots lack. [`SharedView`] has the keys themselves.
 #[derive(Debug)]
 pub(crate) struct SharedMap {
-    index: Index,
+    index: KeyIndex,
     pub(crate) writes: Writes,
     revivals: Revivals,
 }
 
 impl SharedMap {
     pub(crate) fn new(config: &Config) -> Self {
-        let index = Index::new(config.remembered);
+        let index = KeyIndex::new(config.remembered);
         SharedMap { index, writes: Writes::default(), revivals: Revivals::default() }
     }
 
@@ -86,7 +86,7 @@ impl SharedMap {
         self.index.remembered()
     }
 
-    pub(crate) const fn counts(&self) -> &Counts {
+    pub(crate) const fn counts(&self) -> &KeyCounts {
         &self.index.counts
     }
 
@@ -179,14 +179,14 @@ impl<'a> SharedMut<'a> {
         sink: &mut impl SharedSink,
         before: Option<Clock>,
         clock: Clock,
-        step: Step,
+        step: ClockStep,
     ) {
         let keys = &mut self.keys;
         keys.note_expiries();
-        if step == Step::First {
+        if step == ClockStep::First {
             keys.index.losses.untimed.note_time(clock.wall_ms);
         }
-        if step != Step::Forward {
+        if step != ClockStep::Forward {
             let ahead = keys.withhold_future_writes();
             if !ahead.is_empty() {
                 sink.on_clock_jump(clock);
@@ -202,7 +202,7 @@ impl<'a> SharedMut<'a> {
     }
 
     /// Prepares to start a round. Returns the objections to send to `peer`, if the peer is known.
-    pub(crate) fn begin(&mut self, peer: Option<ShortId>) -> Vec<Objection> {
+    pub(crate) fn begin(&mut self, peer: Option<ShortId>) -> Vec<LedgerObjection> {
         self.settle_ledger();
         match peer {
             Some(peer) => self.take_objections(peer),
@@ -225,7 +225,7 @@ impl<'a> SharedMut<'a> {
     }
 
     /// Takes the objections for `peer`, because a message carries them.
-    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<Objection> {
+    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<LedgerObjection> {
         self.keys.ledger_mut().take_objections(peer)
     }
 

@@ -41,11 +41,11 @@ use crate::maps::event::Event;
 use crate::shared::keys::WatchedWrite;
 use crate::shared::losses::AffectedKeys;
 use crate::state::view::View;
-use crate::totals::pace::Pace;
+use crate::totals::pace::UpkeepPace;
 use crate::totals::packs::PLACE_BITS;
-use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, Record};
-use crate::totals::share::{Base, Share, Window, Writer};
-use crate::totals::store::Store;
+use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, TotalRecord};
+use crate::totals::share::{Adder, Base, Share, Window};
+use crate::totals::store::TotalsStore;
 use crate::totals::text::SUFFIX_LEN;
 use crate::totals::total::{Sum, Total};
 use crate::visitors;
@@ -85,7 +85,7 @@ impl Room {
 
 #[derive(Debug, Default)]
 pub(crate) struct Totals {
-    store: Store,
+    store: TotalsStore,
     /// The slot that the host's node has chosen, from its data directory or its port.
     pub(crate) node_slot: Option<u64>,
     /// A random number that the successive processes of a state file share, as long as each finds
@@ -93,7 +93,7 @@ pub(crate) struct Totals {
     pub(crate) lineage: Option<u64>,
     /// The key and the version of the pack that holds this process's last add or clear.
     pub(crate) last_write: Option<(ShortId, u64)>,
-    pace: Pace,
+    pace: UpkeepPace,
     old_keys: legacy::OwnKeys,
     /// Counts the program's sets and deletes that were ignored, because their key holds a pack.
     ignored_calls: AffectedKeys,
@@ -102,7 +102,7 @@ pub(crate) struct Totals {
 // The events and ticks that the host forwards to the totals.
 impl Totals {
     pub(crate) fn new(view: &View) -> Self {
-        Totals { store: Store::new(view), ..Totals::default() }
+        Totals { store: TotalsStore::new(view), ..Totals::default() }
     }
 
     /// Whether a key could hold records, so that the totals must hear of its writes.
@@ -376,7 +376,7 @@ impl Totals {
     }
 
     /// Returns the records that a clear could end.
-    fn records<'a>(&'a self, whole: &'a [u8], reach: Reach) -> Vec<&'a Arc<Record>> {
+    fn records<'a>(&'a self, whole: &'a [u8], reach: Reach) -> Vec<&'a Arc<TotalRecord>> {
         let index = &self.store.index;
         match reach {
             Reach::Name => index.get(whole).into_iter().flat_map(Total::shares).collect(),
@@ -413,14 +413,14 @@ impl Totals {
     /// A host with a state file uses a second slot while it knows of no peer. Its disk may have
     /// been rolled back to a snapshot, and only a peer could supply the missing adds. So the shares
     /// that it writes alone must not replace those that it has written among peers.
-    fn writer(&self, data: &Data, is_searching: bool) -> Writer {
+    fn writer(&self, data: &Data, is_searching: bool) -> Adder {
         let nonce = keyed_hash(data.state.env.nonce, 1, data.state.id());
         let is_alone = data.sinks.storage() != Storage::None
             && members(data).next().is_none()
             && !has_heard(data, is_searching);
         let first = slot_number(self.continued_slot(data).unwrap_or(nonce));
         let second = first ^ 1;
-        Writer { slot: if is_alone { second } else { first }, nonce }
+        Adder { slot: if is_alone { second } else { first }, nonce }
     }
 
     /// Returns the slot in the keys of the packs that this process writes. A process that continues

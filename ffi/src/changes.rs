@@ -70,9 +70,9 @@ const DEFAULT_PAGE_SIZE: usize = 1024;
 /// The host stores nothing per reader, so there can be any number of readers. A reader keeps its
 /// host's file open after `plasmid_host_free`, until the reader is freed too.
 pub struct plasmid_changes {
-    inner: Inner<Mutex<Reader>>,
+    inner: Inner<Mutex<ChangeReader>>,
 }
-impl_handle!(plasmid_changes, Mutex<Reader>);
+impl_handle!(plasmid_changes, Mutex<ChangeReader>);
 
 /// One change, as returned by `plasmid_changes_next`.
 #[repr(C)]
@@ -113,7 +113,7 @@ pub struct plasmid_changes_options {
     pub page_size: usize,
 }
 
-pub(crate) struct Reader {
+pub(crate) struct ChangeReader {
     host: Host,
     prefix: Vec<u8>,
     participant: Vec<u8>,
@@ -128,7 +128,7 @@ pub(crate) struct Reader {
     next: usize,
 }
 
-impl Reader {
+impl ChangeReader {
     /// Returns the next change, whose slices point into `page`. Fails with `PLASMID_NOT_FOUND` at
     /// the end of the feed.
     fn next(&mut self) -> Outcome<plasmid_change> {
@@ -201,7 +201,7 @@ pub unsafe extern "C" fn plasmid_host_changes(
     host.create(changes, |host| {
         // If a panic has poisoned the host, fail now instead of at the first read.
         host.read(|_| ())?;
-        let mut reader = Reader {
+        let mut reader = ChangeReader {
             host: host.clone(),
             prefix: Vec::new(),
             participant: Vec::new(),

@@ -20,11 +20,11 @@ pub const PLASMID_GAP: u32 = 2;
 
 /// A reader of messages, for one thread at a time. It can outlive its host.
 pub struct plasmid_messages {
-    inner: Inner<Mutex<Reader>>,
+    inner: Inner<Mutex<MessageReader>>,
 }
-impl_handle!(plasmid_messages, Mutex<Reader>);
+impl_handle!(plasmid_messages, Mutex<MessageReader>);
 
-pub(crate) struct Reader {
+pub(crate) struct MessageReader {
     messages: Messages,
     /// The message to which the C program has slices.
     lent: Option<Message>,
@@ -93,7 +93,7 @@ pub unsafe extern "C" fn plasmid_host_messages(
 ) -> plasmid_status {
     from_c!(Ref(host), Input(prefix, prefix_len), Out(messages));
     host.create(messages, |host| {
-        Ok(Mutex::new(Reader { messages: host.messages(prefix.bytes()?)?, lent: None }))
+        Ok(Mutex::new(MessageReader { messages: host.messages(prefix.bytes()?)?, lent: None }))
     })
 }
 

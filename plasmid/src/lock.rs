@@ -24,14 +24,14 @@ use crate::wake::wakeups::{SiblingWrites, Wakeups};
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
 /// shared memory. A writer wakes the others with a signal, the *bell*.
-pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
+pub(crate) trait SiblingRing: Debug + Send + Sync + RefUnwindSafe {
     /// Whether a sibling has written something that the host lacks.
     fn has_news(&self) -> bool;
 
     /// Applies the siblings' new writes to the host, which must not be locked.
     fn pull(&self, lock: &Lock) -> Result<(), Error>;
 
-    /// Gives the siblings the host's changes. Returns the argument for [`wake`](Siblings::wake).
+    /// Gives the siblings the host's changes. Returns the argument for [`wake`](SiblingRing::wake).
     fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell>;
 
     fn wake(&self, bell: Bell);
@@ -48,7 +48,7 @@ pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
 #[derive(Debug)]
 pub(crate) struct Guarded {
     host: Host,
-    siblings: Option<Arc<dyn Siblings>>,
+    siblings: Option<Arc<dyn SiblingRing>>,
 }
 
 impl Guarded {
@@ -125,12 +125,12 @@ impl Lock {
         self.forks != forks()
     }
 
-    pub(crate) fn siblings(&self) -> Result<Option<Arc<dyn Siblings>>, Error> {
+    pub(crate) fn siblings(&self) -> Result<Option<Arc<dyn SiblingRing>>, Error> {
         Ok(self.begin_read()?.siblings.clone())
     }
 
     /// Replaces the siblings, and wakes the readers that wait for the earlier ones.
-    pub(crate) fn set_siblings(&self, siblings: Option<Arc<dyn Siblings>>) {
+    pub(crate) fn set_siblings(&self, siblings: Option<Arc<dyn SiblingRing>>) {
         let mut guarded = self.host.write().unwrap_or_else(PoisonError::into_inner);
         let earlier = std::mem::replace(&mut guarded.siblings, siblings);
         drop(guarded);
@@ -168,7 +168,7 @@ impl Lock {
     #[inline(never)]
     fn unlock_and_pull(
         &self,
-        siblings: Option<Arc<dyn Siblings>>,
+        siblings: Option<Arc<dyn SiblingRing>>,
         guard: impl Sized,
     ) -> Result<(), Error> {
         drop(guard);

@@ -21,7 +21,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::agent::json;
 use crate::agent::query::Query;
 use crate::agent::reply::{self, Refusal, Reply};
-use crate::agent::state::State;
+use crate::agent::state::AgentState;
 
 /// The number of characters of a value that a change carries, unless the client wants fewer.
 const MAX_PREVIEW: usize = 1000;
@@ -36,7 +36,7 @@ const READ_BYTES: usize = 4 * 1024 * 1024;
 /// The interval at which a client gets the status if it has changed, and otherwise a sign of life.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
-pub(super) async fn follow(head: &Parts, state: &Arc<State>) -> Result<Reply, Refusal> {
+pub(super) async fn follow(head: &Parts, state: &Arc<AgentState>) -> Result<Reply, Refusal> {
     let query = Query::of(&head.uri);
     let preview = query.text("preview").map_or(Ok(MAX_PREVIEW), |text| text.parse());
     let Some(preview) = preview.ok().filter(|preview| *preview <= MAX_PREVIEW) else {
@@ -79,7 +79,7 @@ struct Form {
 
 /// The position of one client.
 struct Feed {
-    state: Arc<State>,
+    state: Arc<AgentState>,
     news: watch::Receiver<()>,
     form: Form,
     cursor: Option<Vec<u8>>,

@@ -18,7 +18,7 @@ use tokio_tungstenite::tungstenite::handshake::server::create_response;
 
 use crate::agent::log;
 use crate::agent::reply::{self, Refusal, Reply};
-use crate::agent::state::State;
+use crate::agent::state::AgentState;
 use crate::agent::websocket::{CLOSE_TIMEOUT, Session};
 
 /// The pause after a failed update. The next attempt reads all published keys.
@@ -57,7 +57,7 @@ impl Followers {
     }
 
     /// Passes the node's changes on to the followers. Returns only after an error.
-    pub(super) async fn publish(&self, state: &State) -> Result<(), Box<dyn Error>> {
+    pub(super) async fn publish(&self, state: &AgentState) -> Result<(), Box<dyn Error>> {
         let wakeups = state.wakeups()?;
         loop {
             match self.update(state).await {
@@ -72,7 +72,7 @@ impl Followers {
         }
     }
 
-    async fn update(&self, state: &State) -> Result<(), plasmid::Error> {
+    async fn update(&self, state: &AgentState) -> Result<(), plasmid::Error> {
         let was_serving = *self.is_serving.borrow();
         let publisher = self.publisher.clone();
         let update = state.read(move |node| {

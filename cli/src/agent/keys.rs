@@ -12,7 +12,7 @@ use plasmid::View;
 
 use crate::agent::query::Query;
 use crate::agent::reply::{self, Refusal, Reply};
-use crate::agent::state::State;
+use crate::agent::state::AgentState;
 use crate::text::parse_time;
 
 /// A value, and the time that is left of its TTL.
@@ -38,13 +38,13 @@ impl Stored {
 }
 
 /// `GET /shared?key=`
-pub(super) async fn get_shared(head: &Parts, state: &State) -> Result<Reply, Refusal> {
+pub(super) async fn get_shared(head: &Parts, state: &AgentState) -> Result<Reply, Refusal> {
     let key = Query::of(&head.uri).required("key")?;
     get(state, move |view| Stored::shared(view, &key)).await
 }
 
 /// `GET /own?member=&key=`
-pub(super) async fn get_own(head: &Parts, state: &State) -> Result<Reply, Refusal> {
+pub(super) async fn get_own(head: &Parts, state: &AgentState) -> Result<Reply, Refusal> {
     let query = Query::of(&head.uri);
     let (member, key) = (query.required("member")?, query.required("key")?);
     let find = move |view: &View| {
@@ -54,7 +54,7 @@ pub(super) async fn get_own(head: &Parts, state: &State) -> Result<Reply, Refusa
 }
 
 async fn get(
-    state: &State,
+    state: &AgentState,
     find: impl FnOnce(&View) -> Option<Stored> + Send + 'static,
 ) -> Result<Reply, Refusal> {
     let Some(stored) = state.read(|node| node.host().read(|host| find(host.view()))).await? else {
@@ -71,7 +71,11 @@ async fn get(
 }
 
 /// `PUT /shared?key=[&ttl=]`
-pub(super) async fn put(head: &Parts, body: Incoming, state: &State) -> Result<Reply, Refusal> {
+pub(super) async fn put(
+    head: &Parts,
+    body: Incoming,
+    state: &AgentState,
+) -> Result<Reply, Refusal> {
     check_writable(state)?;
     if head.headers.contains_key(CONTENT_RANGE) {
         let text = "The body must be the whole value, so Content-Range is not allowed.";
@@ -85,7 +89,7 @@ pub(super) async fn put(head: &Parts, body: Incoming, state: &State) -> Result<R
 }
 
 /// `DELETE /shared?key=`
-pub(super) async fn delete(head: &Parts, state: &State) -> Result<Reply, Refusal> {
+pub(super) async fn delete(head: &Parts, state: &AgentState) -> Result<Reply, Refusal> {
     check_writable(state)?;
     write(head, state, Query::of(&head.uri).required("key")?, Write::Delete).await
 }
@@ -114,7 +118,7 @@ impl Ttl {
     }
 }
 
-fn check_writable(state: &State) -> Result<(), Refusal> {
+fn check_writable(state: &AgentState) -> Result<(), Refusal> {
     let text = "The agent is read-only. Start it with --allow-writes.";
     if state.allows_writes { Ok(()) } else { Err(Refusal::new(StatusCode::FORBIDDEN, text)) }
 }
@@ -136,7 +140,12 @@ async fn receive(mut body: Incoming, limit: u64) -> Result<Vec<u8>, Refusal> {
 }
 
 /// Checks the request's conditions and writes, without letting a peer's write come in between.
-async fn write(head: &Parts, state: &State, key: Vec<u8>, write: Write) -> Result<Reply, Refusal> {
+async fn write(
+    head: &Parts,
+    state: &AgentState,
+    key: Vec<u8>,
+    write: Write,
+) -> Result<Reply, Refusal> {
     let (wanted, unwanted) = (head.headers.get(IF_MATCH), head.headers.get(IF_NONE_MATCH));
     let (wanted, unwanted) = (wanted.cloned(), unwanted.cloned());
     let work = move |host: &mut plasmid::core::Host| {

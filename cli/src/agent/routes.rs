@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use crate::agent::access::Access;
 use crate::agent::followers::Followers;
 use crate::agent::reply::{self, Refusal, Reply};
-use crate::agent::state::State;
+use crate::agent::state::AgentState;
 use crate::agent::websocket::Session;
 use crate::agent::{feed, keys};
 
@@ -43,7 +43,7 @@ fn page_file(path: &str) -> Option<(&'static str, &'static str)> {
 /// Everything that the server offers.
 pub(super) struct Site {
     pub(super) access: Access,
-    pub(super) state: Arc<State>,
+    pub(super) state: Arc<AgentState>,
     pub(super) followers: Option<Arc<Followers>>,
 }
 
@@ -101,7 +101,7 @@ async fn route(request: Request<Incoming>, site: &Site) -> Result<Reply, Refusal
 }
 
 /// Anybody can ask, so the answer omits the node's own reason, which names seeds and files.
-async fn health(state: &State) -> Result<Reply, Refusal> {
+async fn health(state: &AgentState) -> Result<Reply, Refusal> {
     let reason = match state.read(|node| node.wait_ready(Duration::ZERO)).await {
         Ok(_) => return Ok(reply::whole(reply::TEXT, "ok\n")),
         Err(plasmid::Error::TimedOut(_)) => "The node waits for the state of its cluster.",

@@ -66,32 +66,32 @@ pub(super) async fn run(listener: TcpListener, site: Site) -> Result<(), Box<dyn
 }
 
 async fn accept(listener: TcpListener, site: &Arc<Site>) -> Infallible {
-    let mut connections = Vec::<Connection>::new();
+    let mut connections = Vec::<HttpConnection>::new();
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
         connections.retain(|connection| !connection.task.is_finished());
-        make_room(&mut connections, Connection::is_ordinary, MAX_CONNECTIONS).await;
+        make_room(&mut connections, HttpConnection::is_ordinary, MAX_CONNECTIONS).await;
         // The rest may be followers. A crowd of them closes neither the connections of other
         // routes, nor each other's while there are places for them.
         let places = site.followers.as_ref().map_or(0, |followers| followers.free_places());
         make_room(&mut connections, |one| !one.is_ordinary(), MAX_CONNECTIONS + places).await;
         let purpose = Arc::<Purpose>::default();
         let task = tokio::spawn(serve(stream, site.clone(), purpose.clone()));
-        connections.push(Connection { task, purpose });
+        connections.push(HttpConnection { task, purpose });
         // Read the requests that have arrived, before more connections push them out.
         yield_now().await;
     }
 }
 
-struct Connection {
+struct HttpConnection {
     task: JoinHandle<()>,
     purpose: Arc<Purpose>,
 }
 
-impl Connection {
+impl HttpConnection {
     fn is_ordinary(&self) -> bool {
         self.purpose.is_ordinary.load(Ordering::Relaxed)
     }
@@ -99,8 +99,8 @@ impl Connection {
 
 /// Closes the oldest connections of one kind, until another one fits.
 async fn make_room(
-    connections: &mut Vec<Connection>,
-    is_of_kind: fn(&Connection) -> bool,
+    connections: &mut Vec<HttpConnection>,
+    is_of_kind: fn(&HttpConnection) -> bool,
     limit: usize,
 ) {
     while connections.iter().filter(|one| is_of_kind(one)).count() >= limit

@@ -11,7 +11,7 @@ use tokio::sync::{Mutex, watch};
 /// within it is sent once.
 const NEWS_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) struct State {
+pub(super) struct AgentState {
     node: Arc<Node>,
     pub(super) allows_writes: bool,
     /// The node's limit `value_bytes`, which is also the limit of a request's body.
@@ -24,11 +24,11 @@ pub(super) struct State {
     news: watch::Sender<()>,
 }
 
-impl State {
-    pub(super) fn new(node: Arc<Node>, allows_writes: bool) -> Result<State, plasmid::Error> {
+impl AgentState {
+    pub(super) fn new(node: Arc<Node>, allows_writes: bool) -> Result<AgentState, plasmid::Error> {
         let max_value_bytes = node.host().read(|host| host.config().limits.value_bytes)?;
         let (reading, writing, news) = Default::default();
-        Ok(State { node, allows_writes, max_value_bytes, reading, writing, news })
+        Ok(AgentState { node, allows_writes, max_value_bytes, reading, writing, news })
     }
 
     /// Runs `work` after all earlier reads, in a thread that may block.
@@ -76,7 +76,7 @@ impl State {
         }
     }
 
-    /// Returns a way to wait for changes without the delay of [`subscribe`](State::subscribe).
+    /// Returns a way to wait for changes without the delay of [`subscribe`](AgentState::subscribe).
     pub(super) fn wakeups(&self) -> Result<News, plasmid::Error> {
         self.node.host().news()
     }

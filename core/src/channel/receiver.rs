@@ -4,7 +4,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::wire::packet::{Ack, Data};
+use crate::wire::packet::{Ack, DataPacket};
 
 /// A sender stays within this many segments of the first one that is missing.
 pub(super) const MAX_SEGMENTS: u64 = u128::BITS as u64;
@@ -24,7 +24,7 @@ pub(super) struct Receiver {
 
 impl Receiver {
     /// Returns whether the transmission is the newest so far. A replay never is.
-    pub(super) fn on_data(&mut self, Data { serial, number, bytes }: Data<'_>) -> bool {
+    pub(super) fn on_data(&mut self, DataPacket { serial, number, bytes }: DataPacket<'_>) -> bool {
         let is_newest = serial > self.highest_serial;
         self.owes_ack = true;
         self.highest_serial = self.highest_serial.max(serial);

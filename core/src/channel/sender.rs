@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 
 use crate::channel::receiver::{MAX_BYTES, MAX_SEGMENTS};
 use crate::channel::trip::Trip;
-use crate::channel::window::Window;
-use crate::wire::packet::{Ack, Data, Packet};
+use crate::channel::window::CongestionWindow;
+use crate::wire::packet::{Ack, DataPacket, Packet};
 
 /// The number of transmissions whose times are kept for measuring round trips.
 const MAX_TIMED: usize = 4 * MAX_SEGMENTS as usize;
@@ -28,7 +28,7 @@ struct Segment {
 }
 
 #[derive(Debug)]
-pub(super) struct Sender {
+pub(super) struct SegmentSender {
     unsent: VecDeque<u8>,
     /// The time for which there have been unsent bytes, counted up to `counted_until`.
     busy_ms: u64,
@@ -45,7 +45,7 @@ pub(super) struct Sender {
     trip: Trip,
     /// How much longer than a later transmission a segment may take, before it counts as lost.
     reorder_ms: u64,
-    window: Window,
+    window: CongestionWindow,
     /// The most that the peer wants to receive. 0 is no limit.
     bytes_per_second: u64,
     /// The earliest time of the next segment, in microseconds.
@@ -56,9 +56,9 @@ pub(super) struct Sender {
     probes: u32,
 }
 
-impl Sender {
+impl SegmentSender {
     pub(super) fn new(segment_bytes: usize, trip: Trip) -> Self {
-        Sender {
+        SegmentSender {
             unsent: VecDeque::new(),
             busy_ms: 0,
             counted_until: 0,
@@ -70,7 +70,7 @@ impl Sender {
             timed: VecDeque::new(),
             trip,
             reorder_ms: 1,
-            window: Window::new(max_segments(segment_bytes)),
+            window: CongestionWindow::new(max_segments(segment_bytes)),
             bytes_per_second: 0,
             paced_until_us: 0,
             active_at: 0,
@@ -167,8 +167,8 @@ impl Sender {
         Some(ready_at.max(self.paced_until_us / 1000))
     }
 
-    /// Returns a lost segment, or else a new one. It must be [due](Sender::data_due).
-    pub(super) fn next_data(&mut self, now: u64) -> Option<Data<'_>> {
+    /// Returns a lost segment, or else a new one. It must be [due](SegmentSender::data_due).
+    pub(super) fn next_data(&mut self, now: u64) -> Option<DataPacket<'_>> {
         let (number, bytes) = match self.first_loss() {
             Some((number, lost_at)) if lost_at <= now => {
                 self.window.on_lost();
@@ -185,7 +185,7 @@ impl Sender {
         self.paced_until_us += window_gap_us.max(self.rate_gap_us(bytes.len()));
         let last = self.transmit(now);
         let segment = self.under_way.entry(number).or_insert(Segment { bytes, last });
-        Some(Data { serial: last.serial, number, bytes: &segment.bytes })
+        Some(DataPacket { serial: last.serial, number, bytes: &segment.bytes })
     }
 
     pub(super) fn probe_due(&self) -> Option<u64> {
@@ -194,12 +194,12 @@ impl Sender {
         is_needed.then(|| self.active_at + self.trip.probe_ms(self.probes))
     }
 
-    pub(super) fn next_probe(&mut self, now: u64) -> Option<Data<'static>> {
+    pub(super) fn next_probe(&mut self, now: u64) -> Option<DataPacket<'static>> {
         if self.probe_due()? > now {
             return None;
         }
         self.probes += 1;
-        Some(Data { serial: self.transmit(now).serial, number: 0, bytes: &[] })
+        Some(DataPacket { serial: self.transmit(now).serial, number: 0, bytes: &[] })
     }
 
     fn transmit(&mut self, now: u64) -> Transmission {

@@ -7,9 +7,10 @@ use fastrand::Rng;
 
 use super::*;
 use crate::random::first_seed;
-use crate::wire::packet::{Ack, Data};
+use crate::wire::packet::{Ack, DataPacket};
 
-const SETTINGS: Settings = Settings { packet_bytes: 1200, bytes_per_second: 0, timeout_ms: 10_000 };
+const SETTINGS: ChannelSettings =
+    ChannelSettings { packet_bytes: 1200, bytes_per_second: 0, timeout_ms: 10_000 };
 const LISTENER: u64 = 7;
 
 /// The same in both directions.
@@ -42,7 +43,7 @@ struct Pair {
 }
 
 impl Pair {
-    fn new(link: Link, settings: Settings, seed: u64) -> Pair {
+    fn new(link: Link, settings: ChannelSettings, seed: u64) -> Pair {
         let trip_ms = 2 * link.delay_ms + link.jitter_ms;
         let opener = Channel::open(1, LISTENER, trip_ms, usize::MAX, settings, 0);
         let acceptor = Channel::accept(2, opener.own, settings, 0);
@@ -138,7 +139,7 @@ fn the_bytes_arrive_once_and_in_order_on_any_link() {
             queue_ms: rng.u64(50..3_000),
         };
         let packet_bytes = [479, 1200, 4_000][rng.usize(..3)];
-        let settings = Settings { packet_bytes, timeout_ms: 120_000, ..SETTINGS };
+        let settings = ChannelSettings { packet_bytes, timeout_ms: 120_000, ..SETTINGS };
         let mut pair = Pair::new(link, settings, seed);
         for turn in 0..4 {
             pair.carry(turn % 2, rng.usize(1..60_000));
@@ -177,7 +178,7 @@ fn a_transfer_takes_about_as_long_as_its_link_needs_and_repeats_only_what_is_los
 
 #[test]
 fn a_sender_keeps_to_the_rate_of_its_peer() {
-    let mut pair = Pair::new(GOOD, Settings { bytes_per_second: 10_000, ..SETTINGS }, 1);
+    let mut pair = Pair::new(GOOD, ChannelSettings { bytes_per_second: 10_000, ..SETTINGS }, 1);
     pair.carry(0, 100);
     pair.carry(1, 100_000);
     assert!((10_000..11_000).contains(&pair.now), "{} ms", pair.now);
@@ -204,8 +205,8 @@ fn repeated_packets_do_not_keep_a_channel_open() {
     let Pair { ends: [mut end, _], now, .. } = transfer(GOOD, 10_000, 1);
     for later in now..now + SETTINGS.timeout_ms {
         assert!(!end.is_over(later));
-        end.receive(Body::Data(Data { serial: 1, number: 0, bytes: b"old" }), later);
-        end.receive(Body::Ack(Ack { serial: 1, next: 1, later: 0 }), later);
+        end.receive(PacketBody::Data(DataPacket { serial: 1, number: 0, bytes: b"old" }), later);
+        end.receive(PacketBody::Ack(Ack { serial: 1, next: 1, later: 0 }), later);
     }
     assert!(end.is_over(now + SETTINGS.timeout_ms));
 }
@@ -245,7 +246,8 @@ fn a_receiver_keeps_a_limited_number_of_bytes_behind_a_missing_segment() {
     let Pair { ends: [_, mut end], now, .. } = transfer(GOOD, 1, 1);
     let bytes = &[7; 60_000];
     for number in (1..1_000).rev() {
-        let taken = end.receive(Body::Data(Data { serial: number, number, bytes }), now);
+        let taken =
+            end.receive(PacketBody::Data(DataPacket { serial: number, number, bytes }), now);
         assert_eq!(taken.len(), if number == 1 { bytes.len() } else { 0 });
     }
     assert!(end.receiver.count() <= 2 + 1 + (receiver::MAX_BYTES / bytes.len()) as u64);
@@ -253,7 +255,8 @@ fn a_receiver_keeps_a_limited_number_of_bytes_behind_a_missing_segment() {
 
 #[test]
 fn a_damaged_packet_is_refused() {
-    let packet = Packet { to: 1, body: Body::Ack(Ack { serial: 300, next: 9, later: 1 << 127 }) };
+    let packet =
+        Packet { to: 1, body: PacketBody::Ack(Ack { serial: 300, next: 9, later: 1 << 127 }) };
     let bytes = packet.encode();
     assert_eq!(Packet::decode(&bytes), Ok(packet));
     for at in 0..bytes.len() {

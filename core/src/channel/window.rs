@@ -40,7 +40,7 @@ impl Samples {
 }
 
 #[derive(Debug)]
-pub(super) struct Window {
+pub(super) struct CongestionWindow {
     size: u64,
     max: u64,
     /// Until the first sign of congestion, the window doubles with each round trip.
@@ -54,9 +54,9 @@ pub(super) struct Window {
     lost: u64,
 }
 
-impl Window {
+impl CongestionWindow {
     pub(super) fn new(max: u64) -> Self {
-        Window {
+        CongestionWindow {
             size: FIRST.min(max),
             max,
             is_starting: true,

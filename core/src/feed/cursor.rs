@@ -18,7 +18,7 @@ const VERSION: u8 = 1;
 
 /// The state that a reader had seen before its current pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Start {
+pub(crate) enum PassStart {
     /// The reader is new.
     Nothing,
     /// The reader has seen all changes up to this position in the journal, the host's change log.
@@ -30,7 +30,7 @@ pub(crate) enum Start {
 
 /// The point within a pass at which the next page resumes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Progress {
+pub(crate) struct PassProgress {
     /// The short id (the hash that identifies a map or shared key) at which the page stopped. All
     /// lower short ids have been reported.
     pub(crate) short: ShortId,
@@ -42,33 +42,33 @@ pub(crate) struct Progress {
     pub(crate) is_whole: bool,
 }
 
-impl Progress {
+impl PassProgress {
     /// Makes the next page start with `short`, which is not 0.
     pub(crate) fn before(short: ShortId) -> Self {
-        Progress { short: short - 1, version: u64::MAX, ..Progress::default() }
+        PassProgress { short: short - 1, version: u64::MAX, ..PassProgress::default() }
     }
 }
 
 /// A reader's position in the change feed. The feed is read in *passes*. Each pass visits the
 /// changed copies in short id order, and can span several pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Cursor {
+pub(crate) struct FeedCursor {
     /// Identifies the `Host` instance that created the cursor.
     pub(crate) instance_id: u64,
-    pub(crate) from: Start,
+    pub(crate) from: PassStart,
     /// The end of the journal when the pass started. The next pass starts there.
     pub(crate) to: u64,
     /// The progress of the pass. `None` if the pass is complete, or has not started.
-    pub(crate) progress: Option<Progress>,
+    pub(crate) progress: Option<PassProgress>,
     /// Refers to two lists of changes that were reported early and need no repeat: changes after
     /// `from` that the previous pass has reported, and changes after `to` that this pass has.
     pub(crate) ahead: [ListId; 2],
 }
 
-impl Cursor {
+impl FeedCursor {
     /// Returns a cursor at the start of a pass.
-    pub(crate) const fn new(instance_id: u64, from: Start, to: u64) -> Self {
-        Cursor { instance_id, from, to, progress: None, ahead: [0; 2] }
+    pub(crate) const fn new(instance_id: u64, from: PassStart, to: u64) -> Self {
+        FeedCursor { instance_id, from, to, progress: None, ahead: [0; 2] }
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -76,11 +76,12 @@ impl Cursor {
         out.push(VERSION);
         let mut put = |number: u64| out.extend_from_slice(&number.to_be_bytes());
         let (kind, position) = match self.from {
-            Start::Nothing => (0, 0),
-            Start::Position(position) => (1, position),
-            Start::Stale(position) => (2, position),
+            PassStart::Nothing => (0, 0),
+            PassStart::Position(position) => (1, position),
+            PassStart::Stale(position) => (2, position),
         };
-        let Progress { short, generation, version, is_whole } = self.progress.unwrap_or_default();
+        let PassProgress { short, generation, version, is_whole } =
+            self.progress.unwrap_or_default();
         let progress_tag = u64::from(self.progress.is_some()) + u64::from(is_whole);
         [self.instance_id, kind, position, self.to, progress_tag, short, generation, version]
             .into_iter()
@@ -104,25 +105,25 @@ impl Cursor {
         let mut next = || reader.u64().ok();
         let instance_id = next()?;
         let from = match (next()?, next()?) {
-            (0, 0) => Start::Nothing,
-            (1, position) => Start::Position(position),
-            (2, position) => Start::Stale(position),
+            (0, 0) => PassStart::Nothing,
+            (1, position) => PassStart::Position(position),
+            (2, position) => PassStart::Stale(position),
             _ => return None,
         };
         let to = next()?;
         let progress_tag = next()?;
-        let progress = Progress {
+        let progress = PassProgress {
             short: next()?,
             generation: next()?,
             version: next()?,
             is_whole: progress_tag == 2,
         };
         let progress = match progress_tag {
-            0 if progress == Progress::default() => None,
+            0 if progress == PassProgress::default() => None,
             1 | 2 => Some(progress),
             _ => return None,
         };
         let ahead = [next()?, next()?];
-        reader.is_empty().then_some(Cursor { instance_id, from, to, progress, ahead })
+        reader.is_empty().then_some(FeedCursor { instance_id, from, to, progress, ahead })
     }
 }

@@ -8,7 +8,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::feed::change::{Change, Filter, Origin};
-use crate::feed::cursor::{Cursor, Progress, Start};
+use crate::feed::cursor::{FeedCursor, PassProgress, PassStart};
 use crate::feed::read_ahead::{Position, ReadAhead};
 use crate::ground::journal::{CopyState, Forgotten, ForgottenKind};
 use crate::ground::membership::{MemberState, Status};
@@ -25,14 +25,14 @@ use crate::wire::short::ShortId;
 const MAX_EXAMINED: usize = 1 << 14;
 
 /// The builder for one page of changes.
-pub(super) struct Page<'a, 'f> {
+pub(super) struct PageBuilder<'a, 'f> {
     pub(super) state: &'a State,
     /// The time with which the expiries of shared keys are compared.
     pub(super) shared_ms: u64,
     pub(super) lists: &'a mut ReadAhead,
     /// How far the previous pass has reported each map that changed while that pass was running.
     pub(super) read: BTreeMap<ShortId, Position>,
-    pub(super) pass: Cursor,
+    pub(super) pass: FeedCursor,
     pub(super) filter: Filter<'f>,
     pub(super) limit: usize,
     pub(super) list: Vec<Change<'a>>,
@@ -53,18 +53,18 @@ struct Report<'a> {
 /// A variant of [`Change`] that concerns a whole participant, such as `Change::Join`.
 type Event<'a> = fn(Origin<'a>) -> Change<'a>;
 
-impl<'a> Page<'a, '_> {
+impl<'a> PageBuilder<'a, '_> {
     /// Fills the page. Returns where the next page resumes, or `None` if the pass is complete.
-    pub(super) fn fill(&mut self) -> Option<Progress> {
+    pub(super) fn fill(&mut self) -> Option<PassProgress> {
         let state = self.state;
         if self.pass.progress.is_none()
-            && let Start::Position(position) | Start::Stale(position) = self.pass.from
+            && let PassStart::Position(position) | PassStart::Stale(position) = self.pass.from
         {
             self.conflict(position);
             self.forgotten(position);
         }
         match self.pass.from {
-            Start::Position(position) => {
+            PassStart::Position(position) => {
                 let range = (position, self.pass.to);
                 for (short, before) in state.journal.between(range, self.first(), self.limit) {
                     if let Some(held) = state.held(short)
@@ -75,11 +75,11 @@ impl<'a> Page<'a, '_> {
                     }
                 }
             }
-            Start::Stale(position) => {
+            PassStart::Stale(position) => {
                 let plan = |copy: &Replica| Report::all(copy, Change::Replace);
                 for (count, (short, held)) in self.rest().enumerate() {
                     if count > MAX_EXAMINED.max(self.limit) {
-                        return Some(Progress::before(short));
+                        return Some(PassProgress::before(short));
                     }
                     if held.changed_at() > position
                         && let Some(resume) = self.add(short, held, plan)
@@ -88,7 +88,7 @@ impl<'a> Page<'a, '_> {
                     }
                 }
             }
-            Start::Nothing => {
+            PassStart::Nothing => {
                 let plan = |copy: &Replica| Report::all(copy, Change::Join);
                 return self.rest().find_map(|(short, held)| self.add(short, held, plan));
             }
@@ -147,7 +147,7 @@ impl<'a> Page<'a, '_> {
         short: ShortId,
         held: Held<'a>,
         plan: impl Fn(&Replica) -> Report<'a>,
-    ) -> Option<Progress> {
+    ) -> Option<PassProgress> {
         match held {
             Held::Map(copy) => {
                 let copy = self.state.copies.shown(&self.state.env, copy);
@@ -163,13 +163,13 @@ impl<'a> Page<'a, '_> {
         short: ShortId,
         copy: &'a Replica,
         report: Report<'a>,
-    ) -> Option<Progress> {
+    ) -> Option<PassProgress> {
         if !self.wants(&copy.id) {
             return None;
         }
         let generation = copy.generation;
         let (report, start) = match self.pass.progress.filter(|progress| progress.short == short) {
-            Some(Progress { version: u64::MAX, .. }) => return None,
+            Some(PassProgress { version: u64::MAX, .. }) => return None,
             Some(progress) if progress.generation == generation && progress.is_whole => (
                 Report { event: None, has_state: false, is_whole: true, after: 0 },
                 progress.version,
@@ -186,7 +186,7 @@ impl<'a> Page<'a, '_> {
                 (report, report.after)
             }
             None if self.list.len() >= self.limit && short > 0 => {
-                return Some(Progress::before(short));
+                return Some(PassProgress::before(short));
             }
             None => {
                 self.event(copy, report);
@@ -203,7 +203,7 @@ impl<'a> Page<'a, '_> {
         for entry in copy.log.after(start) {
             // Add at least one entry even if the event has filled the page, to guarantee progress.
             if self.list.len() >= self.limit && at > start {
-                return Some(Progress {
+                return Some(PassProgress {
                     short,
                     generation,
                     version: at,
@@ -224,17 +224,17 @@ impl<'a> Page<'a, '_> {
     }
 
     /// Adds the change of one shared key. Returns where to resume if the page is already full.
-    fn shared(&mut self, short: ShortId, copy: &SharedKey<'a>) -> Option<Progress> {
+    fn shared(&mut self, short: ShortId, copy: &SharedKey<'a>) -> Option<PassProgress> {
         if self.pass.progress.is_some_and(|progress| progress.short == short) {
             return None;
         }
         if self.list.len() >= self.limit && short > 0 {
-            return Some(Progress::before(short));
+            return Some(PassProgress::before(short));
         }
         let (key, version) = (copy.key, copy.version);
         let shared = copy.write()?;
         // Deleted keys are not reported to a new reader.
-        let is_new = matches!(self.pass.from, Start::Nothing);
+        let is_new = matches!(self.pass.from, PassStart::Nothing);
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
@@ -318,7 +318,7 @@ impl<'a> Report<'a> {
     }
 
     /// Returns whether the next page can continue where the last one stopped.
-    fn continues(&self, copy: &Replica, progress: &Progress) -> bool {
+    fn continues(&self, copy: &Replica, progress: &PassProgress) -> bool {
         !self.is_whole && copy.extras.forgotten_deletes <= progress.version
     }
 }

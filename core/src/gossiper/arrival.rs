@@ -5,11 +5,11 @@ use crate::gossiper::catch_up::{Answerer, Path};
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
 use crate::state::view::View;
-use crate::wire::call::Stage;
+use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 
-pub(super) struct Arrival<'a> {
+pub(super) struct ReceivedMessage<'a> {
     pub(super) message: Message<'a>,
     pub(super) source: &'a [u8],
     pub(super) len: usize,
@@ -19,7 +19,7 @@ pub(super) struct Arrival<'a> {
 }
 
 // Each `answer` is the result of applying the message.
-impl Arrival<'_> {
+impl ReceivedMessage<'_> {
     /// How long the call would have taken if its answer had `budget` bytes, and this host's own
     /// link were the slow one. 0 without a call.
     pub(super) fn full_trip_ms(&self, budget: usize) -> u64 {
@@ -38,7 +38,7 @@ impl Arrival<'_> {
         let message = &self.message;
         message.kind != Kind::Ack
             && Extensions::call(message).is_some()
-            && Extensions::stage(message) == Stage::Ready
+            && Extensions::stage(message) == StartStage::Ready
             && message.sender.generation < view.generation()
             && view.copies.at(message.sender.short).is_none()
     }
@@ -47,7 +47,7 @@ impl Arrival<'_> {
     pub(super) fn is_ready_members_round(&self) -> bool {
         self.message.kind == Kind::Syn
             && Extensions::call(&self.message).is_some()
-            && Extensions::stage(&self.message) == Stage::Ready
+            && Extensions::stage(&self.message) == StartStage::Ready
     }
 
     /// Whether the rest of a message is probably new. That of a regular round is often just what
@@ -69,7 +69,7 @@ impl Arrival<'_> {
 
     /// Whether the answer to a call has left something, and its sender accepts channels. This host
     /// is at `stage`.
-    pub(super) fn needs_channel(&self, answer: &Answer, stage: Stage) -> bool {
+    pub(super) fn needs_channel(&self, answer: &Answer, stage: StartStage) -> bool {
         let message = &self.message;
         let is_answer = self.call.is_some() && message.kind == Kind::SynAck;
         // An update that the host refuses would come again on the channel, and in full.

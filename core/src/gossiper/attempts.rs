@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::gossiper::calls::{Attempt, Calls, Purpose};
-use crate::gossiper::catch_up::CatchUp;
+use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::confirmation::Confirmations;
 use crate::gossiper::detector::{self, Detector};
@@ -17,18 +17,18 @@ use crate::gossiper::{compose, partners};
 use crate::host::Host;
 use crate::round::terms::Terms;
 use crate::warnings::warning::Warning;
-use crate::wire::call::Stage;
+use crate::wire::call::StartStage;
 use crate::wire::short::ShortId;
 
 /// The parts that an attempt concerns.
 pub(super) struct Caller<'a> {
     pub(super) pace: Pace,
-    pub(super) stage: Stage,
+    pub(super) stage: StartStage,
     pub(super) rng: &'a mut Rng,
     pub(super) members: &'a mut Members,
     pub(super) detector: &'a mut Detector,
     pub(super) calls: &'a mut Calls,
-    pub(super) catch_up: &'a CatchUp,
+    pub(super) catch_up: &'a Channels,
     pub(super) confirmations: &'a mut Confirmations,
     pub(super) outlet: &'a mut Outlet,
     pub(super) now: u64,

@@ -6,18 +6,18 @@
 
 use alloc::vec::Vec;
 
-use crate::channel::{Channel, Settings};
+use crate::channel::{Channel, ChannelSettings};
 use crate::error::Error;
 use crate::gossiper::config::{LINK_PARTS, Pace};
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::session::{FIRST_MESSAGE_BYTES, Surroundings};
 use crate::gossiper::steps::stays;
-use crate::gossiper::transfer::{Goal, Outcome, Transfer};
+use crate::gossiper::transfer::{Goal, Transfer, TransferOutcome};
 use crate::host::Host;
 use crate::round::packing::nonce;
 use crate::seal::SEAL_LEN;
 use crate::wire::message::Sender;
-use crate::wire::packet::{Body, Offer, Packet};
+use crate::wire::packet::{Offer, Packet, PacketBody};
 use crate::wire::short::{ShortId, keyed_hash};
 use crate::wire::sketch::MAX_CELLS;
 
@@ -59,7 +59,7 @@ struct Connection {
 }
 
 #[derive(Debug)]
-pub(super) struct CatchUp {
+pub(super) struct Channels {
     pace: Pace,
     /// The oldest is first.
     connections: Vec<Connection>,
@@ -73,9 +73,9 @@ pub(super) struct CatchUp {
     cells: usize,
 }
 
-impl CatchUp {
+impl Channels {
     pub(super) const fn new(pace: Pace, id_key: u64) -> Self {
-        CatchUp {
+        Channels {
             pace,
             connections: Vec::new(),
             id_key,
@@ -110,16 +110,16 @@ impl CatchUp {
         outlet: &mut Outlet,
         packet: Packet<'_>,
         path: Path,
-    ) -> Result<Option<Outcome>, Error> {
+    ) -> Result<Option<TransferOutcome>, Error> {
         // A copy of an `Open` from elsewhere gets a channel of its own, so it cannot take this one.
-        let is_open = matches!(packet.body, Body::Open(_));
+        let is_open = matches!(packet.body, PacketBody::Open(_));
         let is_it = |it: &Connection| {
             it.channel.owns(&packet)
                 && it.path.is_sealed == path.is_sealed
                 && (!is_open || it.path.address == path.address)
         };
         let Some(at) = self.connections.iter().position(is_it) else {
-            if let Body::Open(offer) = packet.body
+            if let PacketBody::Open(offer) = packet.body
                 && packet.to == around.host.view().env.nonce
                 && stays(around.host)
             {
@@ -135,8 +135,10 @@ impl CatchUp {
         // The host that has opened a channel also ends it.
         let is_over = result.is_err() || transfer.goal().is_some() && matches!(result, Ok(Some(_)));
         match result {
-            Ok(Some(Outcome::Undecoded { cells, .. })) => self.cells = self.cells.max(2 * cells),
-            Ok(Some(Outcome::CaughtUp { updates, .. })) if is_over => {
+            Ok(Some(TransferOutcome::Undecoded { cells, .. })) => {
+                self.cells = self.cells.max(2 * cells)
+            }
+            Ok(Some(TransferOutcome::CaughtUp { updates, .. })) if is_over => {
                 let needed = (CELLS_PER_UPDATE * updates).min(2 * self.cells);
                 self.cells = needed.max(self.cells - self.cells / 8).clamp(MIN_CELLS, MAX_CELLS);
             }
@@ -239,7 +241,7 @@ impl CatchUp {
         self.connections.retain(|it| !it.channel.is_over(now));
     }
 
-    /// The time at which [`transmit`](CatchUp::transmit) has work. No channel gets room for data
+    /// The time at which [`transmit`](Channels::transmit) has work. No channel gets room for data
     /// before `room_at`.
     pub(super) fn due(&self, room_at: u64) -> Option<u64> {
         let channels = self.connections.iter().map(|it| &it.channel);
@@ -301,9 +303,9 @@ impl CatchUp {
         self.connections.iter().filter(|it| it.transfer.goal().is_some())
     }
 
-    const fn settings(&self, path: &Path) -> Settings {
+    const fn settings(&self, path: &Path) -> ChannelSettings {
         let Pace { budget, timeout_ms, bytes_per_second, .. } = self.pace;
-        Settings {
+        ChannelSettings {
             packet_bytes: if path.is_sealed { budget - SEAL_LEN } else { budget },
             bytes_per_second: bytes_per_second - bytes_per_second / LINK_PARTS,
             timeout_ms,

@@ -10,26 +10,26 @@ use crate::gossiper::config::Pace;
 pub(super) const TICK_MS: u64 = 1000;
 
 /// The time between two calls of the program.
-pub(super) struct Step {
+pub(super) struct CallGap {
     pub(super) ms: u64,
     /// Whether more than a failure timeout has passed by the program's clock.
     pub(super) ends_pause: bool,
 }
 
 #[derive(Debug)]
-pub(super) struct Clock {
+pub(super) struct CallClock {
     pace: Pace,
     /// The program's time at the last call.
     wall_ms: Option<u64>,
 }
 
-impl Clock {
+impl CallClock {
     pub(super) const fn new(pace: Pace) -> Self {
-        Clock { pace, wall_ms: None }
+        CallClock { pace, wall_ms: None }
     }
 
     /// Ignores a time slightly before the last one: threads can pass their times out of order.
-    pub(super) fn advance(&mut self, wall: Duration) -> Option<Step> {
+    pub(super) fn advance(&mut self, wall: Duration) -> Option<CallGap> {
         let wall_ms = millis(wall);
         let mut passed_ms = 0;
         if let Some(before) = self.wall_ms {
@@ -40,7 +40,7 @@ impl Clock {
         }
         self.wall_ms = Some(wall_ms);
         let max_ms = self.pace.interval_ms.max(self.pace.timeout_ms / 10);
-        Some(Step { ms: passed_ms.min(max_ms), ends_pause: passed_ms > self.pace.timeout_ms })
+        Some(CallGap { ms: passed_ms.min(max_ms), ends_pause: passed_ms > self.pace.timeout_ms })
     }
 
     /// The number of the present interval. Hosts agree on it as far as their clocks do.

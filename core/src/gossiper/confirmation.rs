@@ -56,7 +56,7 @@ pub(super) enum Next {
 }
 
 #[derive(Debug)]
-struct Request {
+struct ConfirmationRequest {
     ticket: u64,
     claim: Option<Claim>,
     /// The nonce of the process that has answered so far.
@@ -66,7 +66,7 @@ struct Request {
 
 #[derive(Debug, Default)]
 pub(crate) struct Confirmations {
-    requests: BTreeMap<ShortId, Request>,
+    requests: BTreeMap<ShortId, ConfirmationRequest>,
     /// The last ticket for which members were asked.
     asked_ticket: u64,
     ask_again_at: u64,
@@ -93,7 +93,8 @@ impl Confirmations {
 
     /// Records a request to a member. One that is already open goes on with its old ticket.
     pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
-        let request = Request { ticket, claim: None, process: None, pages: Pages::new() };
+        let request =
+            ConfirmationRequest { ticket, claim: None, process: None, pages: Pages::new() };
         self.requests.entry(member).or_insert(request);
     }
 

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use crate::round::describe::MAX_LINE_LEN;
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::wire::digest::{DigestLine, LineCodec, Range};
+use crate::wire::digest::{DigestCodec, DigestLine, Range};
 use crate::wire::message::{Kind, Message, RequestKind, Writer};
 use crate::wire::short::ShortId;
 
@@ -40,7 +40,7 @@ impl Pages {
         let mut out = Writer::new(Kind::Syn, view.env.cluster, view.sender(), budget);
         self.listed = self.open.len().min((out.remaining() - RESERVED_LEN) / MAX_LINE_LEN);
         let range = Range { first, last: self.open[self.listed - 1].short };
-        let mut codec = LineCodec::start(range);
+        let mut codec = DigestCodec::start(range);
         let mut body = Vec::new();
         for line in &self.open[..self.listed] {
             codec.put(&mut body, line);

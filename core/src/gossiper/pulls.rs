@@ -3,9 +3,9 @@
 
 use alloc::vec::Vec;
 
-use crate::gossiper::arrival::Arrival;
+use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
-use crate::gossiper::catch_up::CatchUp;
+use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::{Pace, transfer_ms};
 use crate::gossiper::members::Members;
 use crate::round::packing::MAX_AMPLIFICATION;
@@ -28,7 +28,7 @@ pub(super) enum Repeat {
     InPlaceOfReply(Callee, Purpose),
 }
 
-pub(super) fn repeat(arrival: &Arrival<'_>, members: &Members, pace: &Pace) -> Repeat {
+pub(super) fn repeat(arrival: &ReceivedMessage<'_>, members: &Members, pace: &Pace) -> Repeat {
     let peer = arrival.message.sender.short;
     // Keep to the called address, unless the member is known to answer at its own.
     if let Some(Call { callee, .. }) = &arrival.call {
@@ -49,7 +49,7 @@ pub(super) fn repeat(arrival: &Arrival<'_>, members: &Members, pace: &Pace) -> R
 pub(super) struct Running<'a> {
     pub(super) pace: Pace,
     pub(super) calls: &'a Calls,
-    pub(super) catch_up: &'a CatchUp,
+    pub(super) catch_up: &'a Channels,
     pub(super) is_ready: bool,
     pub(super) now: u64,
 }
@@ -70,10 +70,10 @@ impl Running<'_> {
 
 /// The peers with more updates that wait for the end of another pull, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Waiting(Vec<Source>);
+pub(super) struct Waiting(Vec<PullSource>);
 
 #[derive(Debug)]
-struct Source {
+struct PullSource {
     callee: Callee,
     /// The round trip by which its pull will be admitted.
     trip_ms: u64,
@@ -90,7 +90,7 @@ impl Waiting {
             self.0.remove(0);
         }
         let trip_ms = callee.trip_ms.max(min_trip_ms);
-        self.0.push(Source { callee, trip_ms, has_news });
+        self.0.push(PullSource { callee, trip_ms, has_news });
     }
 
     /// Takes a peer off the list. Call this when a transfer from that peer starts.

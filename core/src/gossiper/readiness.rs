@@ -10,7 +10,7 @@
 use crate::gossiper::config::Pace;
 use crate::ground::membership::Status;
 use crate::state::view::View;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, StartStage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
@@ -21,7 +21,7 @@ const QUIET_INTERVALS: u64 = 3;
 #[derive(Debug)]
 pub(super) struct Readiness {
     pace: Pace,
-    stage: Stage,
+    stage: StartStage,
     /// The time until which a ready peer counts as present. Only ready peers are a source then.
     ready_peer_until: u64,
     /// The last ready peer that has answered a round, and its generation.
@@ -42,7 +42,7 @@ impl Readiness {
     pub(super) const fn new(pace: Pace) -> Self {
         Readiness {
             pace,
-            stage: Stage::Starting,
+            stage: StartStage::Starting,
             ready_peer_until: 0,
             source: None,
             unsure_at: 0,
@@ -55,16 +55,16 @@ impl Readiness {
 
     /// Whether the host is ready, and may have helped to found its cluster.
     pub(super) fn is_founder(&self) -> bool {
-        self.may_be_founder && self.stage == Stage::Ready
+        self.may_be_founder && self.stage == StartStage::Ready
     }
 
-    pub(super) const fn stage(&self) -> Stage {
+    pub(super) const fn stage(&self) -> StartStage {
         self.stage
     }
 
     /// Records the stage of a peer.
-    pub(super) fn on_peer(&mut self, stage: Stage, now: u64) {
-        if self.stage != Stage::Ready && stage == Stage::Ready {
+    pub(super) fn on_peer(&mut self, stage: StartStage, now: u64) {
+        if self.stage != StartStage::Ready && stage == StartStage::Ready {
             if self.ready_peer_until <= now {
                 self.left = u64::MAX;
                 self.compared_at = None;
@@ -72,9 +72,9 @@ impl Readiness {
             self.ready_peer_until = now + self.pace.timeout_ms;
         }
         match stage {
-            Stage::Starting => self.peer_starting_at = now,
-            Stage::Loading | Stage::Ready => self.unsure_at = now,
-            Stage::Searched => {}
+            StartStage::Starting => self.peer_starting_at = now,
+            StartStage::Loading | StartStage::Ready => self.unsure_at = now,
+            StartStage::Searched => {}
         }
     }
 
@@ -91,17 +91,17 @@ impl Readiness {
     }
 
     /// Whether it counts to catch up with a peer that is at `stage`.
-    fn is_source(&self, stage: Stage, now: u64) -> bool {
-        stage == Stage::Ready || self.ready_peer_until <= now
+    fn is_source(&self, stage: StartStage, now: u64) -> bool {
+        stage == StartStage::Ready || self.ready_peer_until <= now
     }
 
     /// Whether the host should go on pulling from a ready peer.
     pub(super) fn is_loading(&self, now: u64) -> bool {
-        self.stage != Stage::Ready && now < self.ready_peer_until && self.left > 0
+        self.stage != StartStage::Ready && now < self.ready_peer_until && self.left > 0
     }
 
     /// Records that a round has brought all that a peer had. The peer was at `stage` then.
-    pub(super) fn on_complete_round(&mut self, stage: Stage, now: u64) {
+    pub(super) fn on_complete_round(&mut self, stage: StartStage, now: u64) {
         // A long transfer can outlast the last message of its peer in a datagram.
         self.on_peer(stage, now);
         if self.is_source(stage, now) {
@@ -112,7 +112,7 @@ impl Readiness {
     /// Reads the SynAck to a call. The host has applied all its updates.
     pub(super) fn on_answer(&mut self, answer: &Message<'_>, now: u64) {
         let stage = Extensions::stage(answer);
-        if stage == Stage::Ready {
+        if stage == StartStage::Ready {
             self.source = Some((answer.sender.short, answer.sender.generation));
         }
         if answer.more.is_some() {
@@ -146,15 +146,15 @@ impl Readiness {
         // `has_maps` visits all members, so it is asked last.
         let has_caught_up = || self.compared_at.is_some_and(&has_maps);
         if now < self.ready_peer_until {
-            self.stage = if has_caught_up() { Stage::Ready } else { Stage::Loading };
+            self.stage = if has_caught_up() { StartStage::Ready } else { StartStage::Loading };
             self.unsure_at = now;
         } else if !has_searched {
-            self.stage = Stage::Starting;
+            self.stage = StartStage::Starting;
             self.unsure_at = now;
         } else if self.founds_at() <= now && (!has_source || has_caught_up()) {
-            self.stage = Stage::Ready;
+            self.stage = StartStage::Ready;
         } else {
-            self.stage = Stage::Searched;
+            self.stage = StartStage::Searched;
             self.may_be_founder = true;
         }
     }

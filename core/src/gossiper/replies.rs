@@ -3,7 +3,7 @@
 
 use fastrand::Rng;
 
-use crate::gossiper::arrival::Arrival;
+use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::calls::{Callee, Calls, Purpose};
 use crate::gossiper::compose;
 use crate::gossiper::config::Pace;
@@ -37,7 +37,7 @@ impl Replier<'_> {
     pub(super) fn on_request(
         &mut self,
         host: &Host,
-        arrival: &Arrival<'_>,
+        arrival: &ReceivedMessage<'_>,
         is_loading: bool,
         terms: &mut Terms,
     ) {
@@ -67,11 +67,11 @@ impl Replier<'_> {
     pub(super) fn reply(
         &mut self,
         host: &mut Host,
-        arrival: &Arrival<'_>,
+        arrival: &ReceivedMessage<'_>,
         answer: &mut Answer,
         terms: &Terms,
     ) -> usize {
-        let Arrival { message, source, .. } = arrival;
+        let ReceivedMessage { message, source, .. } = arrival;
         let mut reply = answer.message.take();
         let section = Extensions::call(message);
         let is_call = matches!(section, Some(CallSection::Ask { .. }));

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::gossiper::calls::{Callee, Calls, Purpose};
-use crate::gossiper::catch_up::CatchUp;
+use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
 use crate::gossiper::partners;
@@ -40,7 +40,7 @@ pub(super) struct Turn<'a> {
     /// Whether the host has found no ready member yet, and has room for a further round.
     pub(super) is_looking: bool,
     pub(super) calls: &'a Calls,
-    pub(super) catch_up: &'a CatchUp,
+    pub(super) catch_up: &'a Channels,
 }
 
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::lack::Lacks;
 use crate::round::terms::{StreamTerms, Terms};
-use crate::wire::call::Stage;
+use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
@@ -34,7 +34,7 @@ const KEYS_PER_CELL: usize = 8;
 pub(super) struct Surroundings<'a> {
     pub(super) host: &'a mut Host,
     pub(super) members: &'a mut Members,
-    pub(super) stage: Stage,
+    pub(super) stage: StartStage,
     /// Whether a peer has told of new updates, which wait for a pull.
     pub(super) has_waiting_news: bool,
     pub(super) now: u64,
@@ -42,12 +42,12 @@ pub(super) struct Surroundings<'a> {
 
 /// The other end of a channel.
 #[derive(Debug)]
-pub(super) struct Peer {
+pub(super) struct ChannelPeer {
     pub(super) short: ShortId,
     pub(super) id: Vec<u8>,
     pub(super) generation: u64,
     /// Its stage at its first message.
-    pub(super) stage: Stage,
+    pub(super) stage: StartStage,
     /// Whether it has opened the channel only to receive.
     pub(super) is_pulling: bool,
     /// Whether it has opened the channel only to hand over its state, because it is going.
@@ -68,7 +68,7 @@ pub(super) struct Round {
 
 #[derive(Debug, Default)]
 pub(super) struct Session {
-    peer: Option<Peer>,
+    peer: Option<ChannelPeer>,
     round: Round,
     has_refused: bool,
     /// Whether the peer itself may have written a refused update.
@@ -80,7 +80,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) const fn peer(&self) -> Option<&Peer> {
+    pub(super) const fn peer(&self) -> Option<&ChannelPeer> {
         self.peer.as_ref()
     }
 
@@ -124,7 +124,7 @@ impl Session {
         let room = self.message_bytes(busy_ms).max(ANSWER_FACTOR * plain.len());
         terms.budget = terms.budget.min(room);
         steps::spare_closed_host(around.host, &mut message);
-        let peer = self.peer.get_or_insert_with(|| Peer {
+        let peer = self.peer.get_or_insert_with(|| ChannelPeer {
             short: message.sender.short,
             id: message.sender.id.into(),
             generation: message.sender.generation,

@@ -14,8 +14,8 @@ use crate::gossiper::session::{MESSAGE_MS, Round, Session, Surroundings};
 use crate::host::Host;
 use crate::round::lack::{Lacks, is_own};
 use crate::stream::{Exchange, Mode, Rounds, Stream};
-use crate::wire::call::Stage;
-use crate::wire::packet::Body;
+use crate::wire::call::StartStage;
+use crate::wire::packet::PacketBody;
 use crate::wire::short::ShortId;
 
 /// Why this host opens a channel.
@@ -28,10 +28,10 @@ pub(super) enum Goal {
 }
 
 /// What a transfer has shown. At the host that has opened it, this is its end.
-pub(super) enum Outcome {
+pub(super) enum TransferOutcome {
     /// With so many `updates`, the host has got all that the peer had at this `stage`.
     CaughtUp {
-        stage: Stage,
+        stage: StartStage,
         updates: usize,
     },
     /// A sketch with so many `cells` was too small. A larger one costs less than listing all keys.
@@ -114,8 +114,8 @@ impl Transfer {
         &mut self,
         around: &mut Surroundings<'_>,
         channel: &mut Channel,
-        packet: Body<'_>,
-    ) -> Result<Option<Outcome>, Error> {
+        packet: PacketBody<'_>,
+    ) -> Result<Option<TransferOutcome>, Error> {
         let bytes = channel.receive(packet, around.now);
         let rounds = self.rounds();
         let busy_ms = channel.busy_ms();
@@ -125,7 +125,7 @@ impl Transfer {
             End::Responder(exchange) => exchange.receive_with(&bytes, respond)?,
         }
         if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
-            return Ok(Some(Outcome::Undecoded { peer, cells }));
+            return Ok(Some(TransferOutcome::Undecoded { peer, cells }));
         }
         let age_ms = around.now - channel.started_at();
         let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
@@ -134,7 +134,7 @@ impl Transfer {
                 && around.has_waiting_news
                 && let End::Initiator { goal: Goal::Pull, peer, .. } = self.end
             {
-                return Ok(Some(Outcome::Paused { peer }));
+                return Ok(Some(TransferOutcome::Paused { peer }));
             }
             return Ok(None);
         }
@@ -166,20 +166,20 @@ impl Transfer {
     }
 
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
-    fn judge(&mut self, host: &Host, round: Round) -> Option<Outcome> {
+    fn judge(&mut self, host: &Host, round: Round) -> Option<TransferOutcome> {
         let peer = self.session.peer()?;
-        let caught_up = Outcome::CaughtUp { stage: peer.stage, updates: round.updates };
+        let caught_up = TransferOutcome::CaughtUp { stage: peer.stage, updates: round.updates };
         let End::Initiator { stream, goal, offered, .. } = &mut self.end else {
             // A peer that asks for a confirmation has offered all that it had.
             return (!peer.is_pulling && !round.has_missed).then_some(caught_up);
         };
         let claim = match *goal {
-            Goal::Pull if round.has_missed => return Some(Outcome::Unproven),
+            Goal::Pull if round.has_missed => return Some(TransferOutcome::Unproven),
             Goal::Pull => return Some(caught_up),
             Goal::Confirm(claim) => claim,
         };
         if !peer.stays || !host.is_accepted_in(claim.generation) {
-            return Some(Outcome::Unproven);
+            return Some(TransferOutcome::Unproven);
         }
         let proof = match offered.take() {
             None if round.lacks.listed().is_empty() => Proof::Holds,
@@ -189,7 +189,7 @@ impl Transfer {
         let refuses = match proof {
             Proof::Holds => None,
             Proof::Refuses(subject) => Some(subject),
-            Proof::Nothing => return Some(Outcome::Unproven),
+            Proof::Nothing => return Some(TransferOutcome::Unproven),
             Proof::NeedsRound => {
                 *offered = Some(round.lacks);
                 stream.gossip();
@@ -198,7 +198,12 @@ impl Transfer {
         };
         let id = peer.id.clone();
         let ticket = claim.ticket;
-        Some(Outcome::Confirmed(Confirmation { id, generation: peer.generation, ticket, refuses }))
+        Some(TransferOutcome::Confirmed(Confirmation {
+            id,
+            generation: peer.generation,
+            ticket,
+            refuses,
+        }))
     }
 }
 

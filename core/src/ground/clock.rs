@@ -51,7 +51,7 @@ impl Clock {
 
 /// How a tick has moved the wall clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) enum ClockStep {
     /// This process had not ticked before.
     First,
     Back,

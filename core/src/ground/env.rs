@@ -7,7 +7,7 @@
 use alloc::sync::Arc;
 
 use crate::config::{Config, millis};
-use crate::ground::clock::{Clock, Step, TimeSource};
+use crate::ground::clock::{Clock, ClockStep, TimeSource};
 use crate::wire::short::{ShortId, cluster_hash, short_id};
 
 /// The latest generation time that a host without a clock initially accepts: the year 4199. This is
@@ -63,14 +63,14 @@ impl Env {
     }
 
     /// Sets the clock to the time of a tick.
-    pub(crate) fn set_clock(&mut self, wall_ms: u64) -> (Clock, Step) {
+    pub(crate) fn set_clock(&mut self, wall_ms: u64) -> (Clock, ClockStep) {
         let clock = Clock::advance(self.clock, wall_ms);
         let step = if self.is_untimed() {
-            Step::First
+            ClockStep::First
         } else if self.clock.is_some_and(|before| clock.wall_ms < before.wall_ms) {
-            Step::Back
+            ClockStep::Back
         } else {
-            Step::Forward
+            ClockStep::Forward
         };
         self.clock = Some(clock);
         (clock, step)

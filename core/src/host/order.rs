@@ -5,11 +5,11 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::error::Error;
-use crate::ground::clock::Step;
+use crate::ground::clock::ClockStep;
 use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::messages::arrivals::AgeReport;
-use crate::messages::envelope::Stage;
+use crate::messages::envelope::ShutdownStage;
 use crate::wire::short::ShortId;
 
 impl Host {
@@ -48,7 +48,7 @@ impl Host {
         // The clock, and what depends only on it.
         let before = self.data.state.env.clock;
         let (clock, step) = self.data.state.view.env.set_clock(millis(now));
-        if step != Step::Forward {
+        if step != ClockStep::Forward {
             self.data.state.copies_mut().forget_future_generations();
         }
         self.data.state.shared_mut().tick(&mut self.data.sinks, before, clock, step);
@@ -65,7 +65,7 @@ impl Host {
 
         // Broadcasts and totals come next, because they must first see all events of the maps.
         self.messages.tick(&mut self.data, clock.wall_ms, step);
-        if step == Step::Back {
+        if step == ClockStep::Back {
             self.totals.index_all(&self.data);
         }
         self.totals.tick(&mut self.data);
@@ -98,7 +98,7 @@ impl Host {
     /// Writes what must outlast this process: which of its broadcasts is the last, and the
     /// contributions to totals (cluster-wide sums) that are not yet stored in a shared key.
     pub(crate) fn hand_over(&mut self) {
-        self.messages.mark(&mut self.data, Stage::Running);
+        self.messages.mark(&mut self.data, ShutdownStage::Running);
         self.totals.pack_orphans(&mut self.data);
         self.pass_on();
     }

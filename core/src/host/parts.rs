@@ -21,7 +21,7 @@ use crate::round::context::Context;
 use crate::round::flow::Flow;
 use crate::round::grant::Grant;
 use crate::round::lack::Lack;
-use crate::round::terms::{Pushes, Terms};
+use crate::round::terms::{PushMode, Terms};
 use crate::round::{Plan, Standing, cut};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::{revivals, sections};
@@ -29,7 +29,7 @@ use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
 use crate::warnings::warning::Warning;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, StartStage};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Sender};
@@ -212,7 +212,7 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
         // Shared keys go first, unless the peer refuses this host's shared writes. The refused
         // writes would then fill every message. A gossiper that is not ready needs the members.
         shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id())
-            && Extensions::stage(message) == Stage::Ready,
+            && Extensions::stage(message) == StartStage::Ready,
         cutoff: applied.facts.backlog().map(|(age_us, own_version)| Cutoff { age_us, own_version }),
     }
 }
@@ -233,7 +233,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
 /// Returns the optional sections of a Syn.
 pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -> Extensions<'a> {
     let mut out = extend(view, terms);
-    if terms.stream.pushes == Pushes::Offered {
+    if terms.stream.pushes == PushMode::Offered {
         out.features = terms.stream.offer;
     }
     out.features.weight = terms.stream.weight;
@@ -286,7 +286,7 @@ pub(super) fn extend_answer<'a>(
     }
     // The gossipers that send one of these sections also read the section `failed`.
     let takes_verdicts =
-        Extensions::accepts_channels(message) || Extensions::stage(message) != Stage::Ready;
+        Extensions::accepts_channels(message) || Extensions::stage(message) != StartStage::Ready;
     if !terms.policy.has_session && (takes_verdicts || Extensions::call(message).is_some()) {
         let count = found.missing.len();
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);

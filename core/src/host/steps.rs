@@ -10,7 +10,7 @@ use crate::round::context::Context;
 use crate::round::lack::Lack;
 use crate::shared::revivals;
 use crate::state::pins::Pin;
-use crate::wire::ledger::Objection;
+use crate::wire::ledger::LedgerObjection;
 use crate::wire::push::Features;
 use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
@@ -20,7 +20,7 @@ use crate::wire::short::ShortId;
 #[derive(Debug)]
 pub struct Opening {
     pub(super) plan: Plan,
-    pub(super) objections: Vec<Objection>,
+    pub(super) objections: Vec<LedgerObjection>,
     pub(super) rates: Option<Rates>,
     pub(super) facts: Facts,
 }

@@ -12,7 +12,7 @@ use crate::wire::short::ShortId;
 
 /// The record of one peer.
 #[derive(Clone, Copy, Debug, Default)]
-struct Peer {
+struct PeerAcks {
     /// The peer's generation. Together with `nonce`, it detects a restart, in which the peer may
     /// have lost state.
     generation: u64,
@@ -30,7 +30,7 @@ struct Peer {
 
 #[derive(Debug, Default)]
 pub(crate) struct Acks {
-    peers: BTreeMap<ShortId, Peer>,
+    peers: BTreeMap<ShortId, PeerAcks>,
 }
 
 impl Acks {
@@ -58,7 +58,7 @@ impl Acks {
         };
         let is_new_process = known.generation == generation && known.nonce != nonce;
         if known.generation < generation || is_new_process {
-            *known = Peer {
+            *known = PeerAcks {
                 generation,
                 nonce,
                 holds: (0, 0),

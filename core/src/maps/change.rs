@@ -4,7 +4,7 @@
 use alloc::sync::Arc;
 
 use crate::ground::membership::Status;
-use crate::maps::copy::{Replica, Settings};
+use crate::maps::copy::{CopySettings, Replica};
 use crate::maps::expiry::Expiry;
 use crate::wire::entry::{Body, Entry};
 
@@ -55,7 +55,7 @@ impl OwnChange<'_> {
         &self,
         own: &mut Replica,
         expiry: &mut Arc<Expiry>,
-        settings: Settings<'_>,
+        settings: CopySettings<'_>,
     ) {
         match self {
             OwnChange::Entry(entry) => append(own, expiry, entry, settings),
@@ -90,7 +90,7 @@ pub(crate) fn append(
     own: &mut Replica,
     expiry: &mut Arc<Expiry>,
     entry: &Entry<'_>,
-    settings: Settings<'_>,
+    settings: CopySettings<'_>,
 ) {
     if !expiry.is_empty() {
         for older in entry.ops().filter_map(|op| own.log.get(op.key, settings.hasher)) {

@@ -18,16 +18,16 @@ use crate::ground::membership::{MemberState, Status};
 use crate::ground::usage::OtherUsage;
 use crate::ground::{Ground, ShortIds};
 use crate::maps::change::{self, OwnChange};
-use crate::maps::copy::{Replica, Settings};
+use crate::maps::copy::{CopySettings, Replica};
 use crate::maps::event::Event;
 use crate::maps::evidence::{Evidence, SILENCE_MS};
 use crate::maps::expiry::{Deadlines, Expiry};
 use crate::maps::log::index::KeyHasher;
 use crate::maps::log::subject::Update;
 use crate::maps::participant::Participant;
-use crate::maps::senders::{Sender, Senders};
+use crate::maps::senders::{MessageSender, Senders};
 use crate::maps::table::Table;
-use crate::wire::ages::Omitted;
+use crate::wire::ages::OmittedMessages;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::reserved::{changes_message_key, stamp_of};
@@ -149,7 +149,7 @@ impl Copies {
 
     /// Returns the record of a participant whose program has broadcast or sent messages.
     #[inline]
-    pub(crate) fn message_sender(&self, short: ShortId) -> Option<&Sender> {
+    pub(crate) fn message_sender(&self, short: ShortId) -> Option<&MessageSender> {
         let Senders { own, others, .. } = &self.senders;
         if short == self.own_short { own.as_ref() } else { others.get(&short) }
     }
@@ -236,8 +236,8 @@ impl<'a> CopiesMut<'a> {
         self.ground.env
     }
 
-    pub(super) fn settings(&self) -> Settings<'_> {
-        Settings { config: &self.env().config, hasher: &self.hasher }
+    pub(super) fn settings(&self) -> CopySettings<'_> {
+        CopySettings { config: &self.env().config, hasher: &self.hasher }
     }
 
     /// Calls `change` on the copy of another participant, and records the change in the journal.
@@ -245,7 +245,7 @@ impl<'a> CopiesMut<'a> {
     pub(crate) fn change<R>(
         &mut self,
         short: ShortId,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
+        change: impl FnOnce(&mut Replica, CopySettings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         self.change_copy(short, true, change)
     }
@@ -261,7 +261,7 @@ impl<'a> CopiesMut<'a> {
         &mut self,
         short: ShortId,
         is_reported: bool,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
+        change: impl FnOnce(&mut Replica, CopySettings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         let CopiesMut { copies, events, ground } = self;
         let copy = copies.others.get_mut(short)?;
@@ -274,7 +274,7 @@ impl<'a> CopiesMut<'a> {
         let numbers_before = copy.numbers();
         let was_unfinished = copy.is_unfinished();
 
-        let settings = Settings { config: &ground.env.config, hasher: &copies.hasher };
+        let settings = CopySettings { config: &ground.env.config, hasher: &copies.hasher };
         let result = change(copy, settings, &others);
 
         if Membership::of(copy) != before {
@@ -380,7 +380,7 @@ impl CopiesMut<'_> {
         if let Some((version, stamp)) = last_dropped
             && sender.omitted.is_none_or(|omitted| omitted.version < version)
         {
-            sender.omitted = Some(Omitted { origin: sender.origin, stamp, version });
+            sender.omitted = Some(OmittedMessages { origin: sender.origin, stamp, version });
         }
     }
 
@@ -455,10 +455,10 @@ impl CopiesMut<'_> {
     }
 
     /// Calls `change` on the host's own copy, and records the change in the journal.
-    pub(crate) fn change_own(&mut self, change: impl FnOnce(&mut Replica, Settings<'_>)) {
+    pub(crate) fn change_own(&mut self, change: impl FnOnce(&mut Replica, CopySettings<'_>)) {
         self.note_own_change();
         let Copies { own, hasher, .. } = self.copies;
-        change(own, Settings { config: &self.ground.env.config, hasher });
+        change(own, CopySettings { config: &self.ground.env.config, hasher });
     }
 
     /// Applies a change of the host's own participant.
@@ -474,7 +474,7 @@ impl CopiesMut<'_> {
         }
         self.note_own_change();
         let Copies { own, expiry, hasher, .. } = self.copies;
-        change.apply(own, expiry, Settings { config: &self.ground.env.config, hasher });
+        change.apply(own, expiry, CopySettings { config: &self.ground.env.config, hasher });
     }
 
     /// Appends an entry to the host's own map.
@@ -482,7 +482,12 @@ impl CopiesMut<'_> {
     pub(super) fn append(&mut self, entry: &Entry<'_>) {
         self.note_own_change();
         let Copies { own, expiry, hasher, .. } = self.copies;
-        change::append(own, expiry, entry, Settings { config: &self.ground.env.config, hasher });
+        change::append(
+            own,
+            expiry,
+            entry,
+            CopySettings { config: &self.ground.env.config, hasher },
+        );
         if let Body::Evict { participant, generation } = entry.body {
             self.evict(participant, generation);
         } else if let Body::Card(_) = entry.body {

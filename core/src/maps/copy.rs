@@ -19,7 +19,7 @@ use crate::wire::reserved::{self, MARKER, is_reserved};
 
 /// The settings of the host that concern every copy.
 #[derive(Clone, Copy)]
-pub(crate) struct Settings<'a> {
+pub(crate) struct CopySettings<'a> {
     pub(crate) config: &'a Config,
     pub(crate) hasher: &'a KeyHasher,
 }
@@ -208,7 +208,7 @@ impl Replica {
     pub(crate) fn check_limits(
         &self,
         entry: &Entry<'_>,
-        settings: Settings<'_>,
+        settings: CopySettings<'_>,
         state_free: u64,
         overhead: usize,
     ) -> Result<(), Error> {
@@ -234,7 +234,7 @@ impl Replica {
         &self,
         entry: &Entry<'_>,
         values: u64,
-        Settings { config, hasher }: Settings<'_>,
+        CopySettings { config, hasher }: CopySettings<'_>,
         state_free: u64,
         overhead: usize,
     ) -> Result<(), Error> {

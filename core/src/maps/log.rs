@@ -20,8 +20,8 @@ use crate::ground::memory::{MAX_SMALL_ENTRIES, MAX_SMALL_LEN, Size};
 pub(crate) use crate::maps::log::after::After;
 use crate::maps::log::batches::Batches;
 use crate::maps::log::checksum::Checksum;
-use crate::maps::log::counts::Counts;
-use crate::maps::log::index::{Index, KeyHasher};
+use crate::maps::log::counts::LogCounts;
+use crate::maps::log::index::{KeyHasher, LogIndex};
 use crate::maps::log::scan::{Scan, entry_at};
 use crate::maps::log::subject::{Subject, Update};
 use crate::wire::entry::{Body, Entry, Op};
@@ -31,7 +31,7 @@ use crate::wire::reserved::is_reserved;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
     store: EntryStore,
-    counts: Counts,
+    counts: LogCounts,
 }
 
 /// The entries of a log.
@@ -40,7 +40,7 @@ enum EntryStore {
     /// The concatenated entries in wire format. Lookups scan them linearly.
     Small(Vec<u8>),
     /// The entries with an index, copy-on-write.
-    Large(Arc<Index>),
+    Large(Arc<LogIndex>),
 }
 
 impl Default for EntryStore {
@@ -173,7 +173,7 @@ impl Log {
         let EntryStore::Small(small) = &self.store else {
             return;
         };
-        let index = Index::new(small, entries, len, &self.counts.batches, hasher);
+        let index = LogIndex::new(small, entries, len, &self.counts.batches, hasher);
         self.store = EntryStore::Large(Arc::new(index));
     }
 

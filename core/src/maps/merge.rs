@@ -13,7 +13,7 @@ use crate::ground::outcome::Outcome;
 use crate::ground::usage::OtherUsage;
 use crate::maps::catch_up;
 use crate::maps::copies::CopiesMut;
-use crate::maps::copy::{Replica, Settings};
+use crate::maps::copy::{CopySettings, Replica};
 use crate::maps::event::Event;
 use crate::maps::log::subject::Subject;
 use crate::wire::bounds::EVICTED;
@@ -46,7 +46,7 @@ pub(crate) fn apply(
     if is_new {
         copies.insert(short, Replica::new(updates.id, updates.generation));
     }
-    let (mut found, is_watched) = (Found::default(), copies.events.is_watched);
+    let (mut found, is_watched) = (MergeFindings::default(), copies.events.is_watched);
     let outcome = copies.change(short, |copy, settings, others| {
         let mut target = Target {
             copy,
@@ -172,15 +172,15 @@ struct Target<'a> {
     before: u64,
     is_new: bool,
     peer: ShortId,
-    settings: Settings<'a>,
+    settings: CopySettings<'a>,
     others: &'a OtherUsage,
     is_watched: fn(&[u8]) -> bool,
-    found: &'a mut Found,
+    found: &'a mut MergeFindings,
 }
 
 /// What the applied updates contain that concerns other parts of the host.
 #[derive(Default)]
-struct Found {
+struct MergeFindings {
     /// The participants that the updates evict, and their generations.
     evicted: Vec<(Box<[u8]>, u64)>,
     has_card: bool,
@@ -226,7 +226,7 @@ impl Target<'_> {
 
     /// Appends entries in order, and stops at the first one that would exceed a limit.
     fn append_all(&mut self, entries: Entries<'_>) -> Outcome {
-        let Settings { config, hasher } = self.settings;
+        let CopySettings { config, hasher } = self.settings;
         let size = entries.fold(Size::default(), |size, entry| size + Size::of(&entry));
         let copy = &mut *self.copy;
         let free = config.limits.participant_bytes.saturating_sub(copy.log.memory() as u64);
@@ -312,7 +312,7 @@ impl Target<'_> {
             return Ok(());
         }
         let Some((key, start)) = fragment.set() else { return Ok(()) };
-        let (Settings { config, hasher }, log) = (self.settings, &self.copy.log);
+        let (CopySettings { config, hasher }, log) = (self.settings, &self.copy.log);
         let len = start.len() as u64 + fragment.rest_len();
         Limit::ValueBytes.check(len, 0, config.limits.value_bytes)?;
         // Replaced values and suspects can make room.

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use crate::ground::env::Env;
 use crate::maps::catch_up::Sendable;
 use crate::maps::copies::Copies;
-use crate::wire::ages::{AgeLine, Omitted};
+use crate::wire::ages::{AgeLine, OmittedMessages};
 use crate::wire::entry::Entry;
 use crate::wire::extensions::Extensions;
 use crate::wire::reserved::{changes_message_key, stamp_of};
@@ -117,7 +117,7 @@ impl Label {
                 break;
             }
             len += entry.bytes.len();
-            last = Some(Omitted { origin, stamp, version: entry.version });
+            last = Some(OmittedMessages { origin, stamp, version: entry.version });
         }
         if len <= MAX_CARRIED_BYTES {
             return None;

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::ground::env::Env;
-use crate::wire::ages::{AgeLine, MAX_US, Omitted, Reading};
+use crate::wire::ages::{AgeLine, MAX_US, OmittedMessages, Reading};
 use crate::wire::short::ShortId;
 
 /// A longer step of a clock is a *leap*. Nobody knows whether that much time has really passed.
@@ -94,14 +94,14 @@ impl SenderClock {
 
 /// A participant that has sent messages.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Sender {
+pub(crate) struct MessageSender {
     /// Identifies the process that has sent the first message of this map.
     pub(crate) origin: u64,
     pub(crate) clock: SenderClock,
     /// The version of the last update that carries or names a message.
     pub(crate) stamped: u64,
     /// The newest message that this host's copy lacks.
-    pub(crate) omitted: Option<Omitted>,
+    pub(crate) omitted: Option<OmittedMessages>,
     /// Whether the sender's gossip reports the ages of messages. Earlier releases do not.
     pub(crate) tells_ages: bool,
     /// Whether the copy may have entries that carry messages.
@@ -117,7 +117,7 @@ pub(crate) struct Sender {
 pub(crate) struct Gone {
     pub(crate) id: Vec<u8>,
     pub(crate) clock: SenderClock,
-    pub(crate) last: Omitted,
+    pub(crate) last: OmittedMessages,
     /// Whether a member may lack the last messages. If not, only a host that joined later can.
     pub(crate) is_needed: bool,
     /// An uptime. The host reports this sender to each peer that it has not heard from since then.
@@ -135,8 +135,8 @@ impl Gone {
 pub(crate) struct Senders {
     /// The moment of the last tick.
     pub(crate) ticked: Moment,
-    pub(crate) own: Option<Sender>,
-    pub(crate) others: Arc<BTreeMap<ShortId, Sender>>,
+    pub(crate) own: Option<MessageSender>,
+    pub(crate) others: Arc<BTreeMap<ShortId, MessageSender>>,
     /// The oldest comes first.
     pub(crate) gone: Arc<VecDeque<Gone>>,
 }
@@ -156,7 +156,7 @@ impl Senders {
         env.time_source.as_ref().is_some_and(|source| source.wall() < ticked)
     }
 
-    pub(crate) fn entry(&mut self, short: ShortId) -> &mut Sender {
+    pub(crate) fn entry(&mut self, short: ShortId) -> &mut MessageSender {
         Arc::make_mut(&mut self.others).entry(short).or_default()
     }
 }

@@ -20,7 +20,7 @@ type Row = (ShortId, Arc<Replica>);
 
 /// A run of consecutive rows of the table.
 #[derive(Clone, Debug)]
-struct Chunk {
+struct CopyChunk {
     /// The short id of the first row, cached so that a search for a chunk need not dereference
     /// `rows`.
     first: ShortId,
@@ -31,7 +31,7 @@ struct Chunk {
 /// A sorted map from short id to copy that is cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Table {
-    chunks: Vec<Chunk>,
+    chunks: Vec<CopyChunk>,
     len: usize,
 }
 
@@ -66,7 +66,7 @@ impl Table {
     #[inline]
     fn search(&self, short: ShortId) -> Option<(usize, usize)> {
         let chunk = self.chunk(short);
-        let Chunk { first, rows } = self.chunks.get(chunk)?;
+        let CopyChunk { first, rows } = self.chunks.get(chunk)?;
         // The guess needs the end of the chunk's range. For the last chunk, that is its last row
         // and not the greatest id, because a new host fills the table in ascending order.
         let end = self
@@ -86,7 +86,7 @@ impl Table {
     /// Adds a copy. Its short id must be free.
     pub(crate) fn insert(&mut self, short: ShortId, copy: Replica) {
         let (mut at, mut row) = self.search(short).unwrap_or_else(|| {
-            self.chunks.push(Chunk { first: short, rows: Arc::new(Vec::with_capacity(1)) });
+            self.chunks.push(CopyChunk { first: short, rows: Arc::new(Vec::with_capacity(1)) });
             (0, 0)
         });
         if self.chunks[at].rows.len() == MAX_CHUNK {
@@ -95,7 +95,7 @@ impl Table {
                 (at, row) = (at + 1, row - MAX_CHUNK / 2);
             }
         }
-        let Chunk { first, rows } = &mut self.chunks[at];
+        let CopyChunk { first, rows } = &mut self.chunks[at];
         let rows = Arc::make_mut(rows);
         if rows.len() == rows.capacity() {
             // Grow in small steps, because spare capacity adds up over very many copies.
@@ -109,7 +109,7 @@ impl Table {
         let rows = Arc::make_mut(&mut self.chunks[at].rows);
         let upper = rows.split_off(MAX_CHUNK / 2);
         rows.shrink_to_fit();
-        self.chunks.insert(at + 1, Chunk { first: upper[0].0, rows: Arc::new(upper) });
+        self.chunks.insert(at + 1, CopyChunk { first: upper[0].0, rows: Arc::new(upper) });
     }
 
     pub(crate) fn remove(&mut self, short: ShortId) -> Option<Arc<Replica>> {
@@ -152,7 +152,7 @@ impl Table {
 
     /// Returns the short id of the copy at position `nth`.
     pub(crate) fn nth(&self, mut nth: usize) -> Option<ShortId> {
-        for Chunk { rows, .. } in &self.chunks {
+        for CopyChunk { rows, .. } in &self.chunks {
             if let Some((short, _)) = rows.get(nth) {
                 return Some(*short);
             }
@@ -181,7 +181,7 @@ fn position(rows: &[Row], short: ShortId) -> usize {
 #[derive(Clone, Debug)]
 pub(crate) struct Rows<'a> {
     rows: slice::Iter<'a, Row>,
-    chunks: slice::Iter<'a, Chunk>,
+    chunks: slice::Iter<'a, CopyChunk>,
     last: ShortId,
 }
 
@@ -246,7 +246,7 @@ mod tests {
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
         // Adjacent small chunks must have been merged.
         let is_large_enough =
-            |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
+            |pair: &[CopyChunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
         assert!(chunks.windows(2).all(is_large_enough), "{}", chunks.len());
     }
 

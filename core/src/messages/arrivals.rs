@@ -4,10 +4,10 @@
 use crate::maps::copy::Replica;
 use crate::maps::senders::Moment;
 use crate::messages::envelope::Envelope;
-use crate::messages::start::Arrival;
+use crate::messages::start::ArrivalClocks;
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::view::View;
-use crate::wire::ages::{Ages, Omitted, Reading};
+use crate::wire::ages::{Ages, OmittedMessages, Reading};
 use crate::wire::reserved;
 use crate::wire::short::ShortId;
 
@@ -15,8 +15,8 @@ use crate::wire::short::ShortId;
 /// which ones it has left out.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgeReport {
-    pub(super) arrival: Arrival,
-    pub(super) omitted: Option<Omitted>,
+    pub(super) arrival: ArrivalClocks,
+    pub(super) omitted: Option<OmittedMessages>,
 }
 
 /// Returns what a section says about one participant. Its lines must be sorted.
@@ -29,7 +29,7 @@ pub(super) fn reported(view: &View, ages: &Ages, short: ShortId) -> Option<AgeRe
 }
 
 /// Extrapolates the clock that a sender has reported earlier, for updates that come without one.
-pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
+pub(super) fn known(view: &View, short: ShortId) -> Option<ArrivalClocks> {
     let sender = view.copies.message_sender(short)?;
     // `origin == short` marks a sender that runs an earlier release, which reports no clock.
     if sender.stamped == 0 || sender.origin == short {
@@ -39,21 +39,26 @@ pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
     Some(arrival(view, now, sender.clock.read(now), 0))
 }
 
-fn arrival(view: &View, now: Moment, mut clock: Reading, acquaintance_ms: u64) -> Arrival {
+fn arrival(view: &View, now: Moment, mut clock: Reading, acquaintance_ms: u64) -> ArrivalClocks {
     // A new message can seem older than its reader while the uptime stands still.
     if view.copies.senders.is_set_back(&view.env) {
         clock.steady_ms = 0;
     }
-    Arrival { now, clock, acquaintance_ms }
+    ArrivalClocks { now, clock, acquaintance_ms }
 }
 
 /// Estimates the clock of a sender whose messages come from a file or an earlier release, which
 /// tell no ages. The newest message counts as just sent. With `may_be_old`, the wall clock decides.
-pub(super) fn guess(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
+pub(super) fn guess(
+    view: &View,
+    copy: &Replica,
+    before: u64,
+    may_be_old: bool,
+) -> Option<ArrivalClocks> {
     let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
     let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
     let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
     let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
     let clock = Reading { now_us, lag_ms: if view.env.is_node() { 0 } else { 1000 }, steady_ms: 0 };
-    Some(Arrival { now, clock, acquaintance_ms: 0 })
+    Some(ArrivalClocks { now, clock, acquaintance_ms: 0 })
 }

@@ -16,7 +16,7 @@ use alloc::vec::Vec;
 use crate::error::Error;
 use crate::maps::copy::Replica;
 use crate::maps::log::index::KeyHasher;
-use crate::wire::ages::Stamp;
+use crate::wire::ages::MessageStamp;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 use crate::wire::reserved::{self, HEADER, Key, MARKER, PREFIX};
@@ -73,7 +73,7 @@ impl Header {
 
 /// How far a sender has come in its shutdown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Stage {
+pub(crate) enum ShutdownStage {
     #[default]
     Running,
     /// The sender is about to leave. If another process replaces it now, no loss is reported.
@@ -109,10 +109,10 @@ impl Content<'_> {
 /// The value of a reserved key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Envelope<'a> {
-    pub(super) stamp: Stamp,
+    pub(super) stamp: MessageStamp,
     /// `None` in the marker.
     pub(super) content: Option<Content<'a>>,
-    pub(super) stage: Stage,
+    pub(super) stage: ShutdownStage,
 }
 
 impl<'a> Envelope<'a> {
@@ -124,16 +124,16 @@ impl<'a> Envelope<'a> {
 
     fn read(key: &[u8], value: &'a [u8]) -> Result<Self, Error> {
         let mut it = Reader::new(value);
-        let stamp = Stamp::read(&mut it)?;
+        let stamp = MessageStamp::read(&mut it)?;
         if *key == MARKER {
             let stage = match it.rest() {
-                [1, ..] => Stage::Closing,
-                [2, ..] => Stage::Delivered,
-                _ => Stage::Running,
+                [1, ..] => ShutdownStage::Closing,
+                [2, ..] => ShutdownStage::Delivered,
+                _ => ShutdownStage::Running,
             };
             return Ok(Envelope { stamp, content: None, stage });
         }
         let content = Content { member: it.slice()?, topic: it.slice()?, value: it.rest() };
-        Ok(Envelope { stamp, content: Some(content), stage: Stage::Running })
+        Ok(Envelope { stamp, content: Some(content), stage: ShutdownStage::Running })
     }
 }

@@ -10,13 +10,13 @@ use alloc::vec::Vec;
 
 use crate::ground::membership::{MemberState, Status};
 use crate::maps::copy::Replica;
-use crate::maps::senders::{Gone, Sender, SenderClock};
-use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
+use crate::maps::senders::{Gone, MessageSender, SenderClock};
+use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, ShutdownStage};
 use crate::messages::positions::Positions;
 use crate::messages::queues::Queues;
-use crate::messages::start::{Arrival, Start, Verdict};
+use crate::messages::start::{ArrivalClocks, ReaderStart, Timeliness};
 use crate::state::view::View;
-use crate::wire::ages::{Omitted, Stamp};
+use crate::wire::ages::{MessageStamp, OmittedMessages};
 use crate::wire::reserved::MARKER;
 use crate::wire::short::ShortId;
 
@@ -34,7 +34,7 @@ const RETURN_US: u64 = 10_000_000;
 struct Recent {
     generation: u64,
     header: Header,
-    stage: Stage,
+    stage: ShutdownStage,
     /// The uptime at which this host drops the messages from its copy, if the sender has not.
     until_us: u64,
     /// If the sender had already failed: the uptime at which it counts as broken off again.
@@ -61,8 +61,8 @@ impl Inbox {
         short: ShortId,
         copy: &Replica,
         before: u64,
-        arrival: Arrival,
-        omitted: Option<Omitted>,
+        arrival: ArrivalClocks,
+        omitted: Option<OmittedMessages>,
     ) {
         let mut held = copy
             .log
@@ -87,17 +87,17 @@ impl Inbox {
         let origin = omitted.map_or(header.origin, |omitted| omitted.origin);
         let (own, position) = (view.id(), self.positions.of(origin));
         // The last omitted message has no content, so it causes a gap unless it is a repeat.
-        let skipped = omitted.map(|Omitted { version, stamp, .. }| {
-            (version, Envelope { stamp, content: None, stage: Stage::Running })
+        let skipped = omitted.map(|OmittedMessages { version, stamp, .. }| {
+            (version, Envelope { stamp, content: None, stage: ShutdownStage::Running })
         });
-        let (mut stamped, mut stage) = (0, Stage::Running);
+        let (mut stamped, mut stage) = (0, ShutdownStage::Running);
         for (version, envelope) in skipped.into_iter().chain(held) {
             let Envelope { stamp, content, .. } = envelope;
             (stamped, stage) = (stamped.max(version), envelope.stage);
             if !position.is_before(stamp) || stamp.generation > copy.generation {
                 continue;
             }
-            let judge = |start: &Start| start.judge(stamp, &arrival);
+            let judge = |start: &ReaderStart| start.judge(stamp, &arrival);
             if content.is_none() || position.has_gap_to(stamp, origin == short) {
                 self.queues.add_gap(&copy.id, judge);
             }
@@ -131,7 +131,7 @@ impl Inbox {
         sender.clock = SenderClock::new(arrival.clock, arrival.now);
         sender.stamped = sender.stamped.max(stamped);
         sender.has_messages = true;
-        sender.is_delivered = stage == Stage::Delivered && is_cluster_whole;
+        sender.is_delivered = stage == ShutdownStage::Delivered && is_cluster_whole;
         sender.is_needed = left_us > 0 && !sender.is_delivered;
         if let Some(new) = omitted
             && before < new.version
@@ -160,13 +160,13 @@ impl Inbox {
     }
 
     /// Whether the host has not seen the newest of the messages that a peer has omitted.
-    pub(super) fn lacks(&mut self, omitted: Omitted) -> bool {
+    pub(super) fn lacks(&mut self, omitted: OmittedMessages) -> bool {
         self.positions.of(omitted.origin).is_before(omitted.stamp)
     }
 
     /// Gives every reader a gap.
     pub(super) fn report(&mut self, sender: &[u8]) {
-        self.queues.add_gap(sender, |_| Verdict::New);
+        self.queues.add_gap(sender, |_| Timeliness::New);
     }
 
     /// Gives readers a gap for a process that has failed, or was evicted or replaced before it
@@ -185,7 +185,7 @@ impl Inbox {
             && !copy.is_running()
         {
             self.failed_us = Some(now.uptime_us);
-        } else if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
+        } else if self.recent.get(&short).is_some_and(|it| it.stage > ShutdownStage::Running) {
             return;
         }
         if self.has_moved(view, short) {
@@ -198,7 +198,7 @@ impl Inbox {
             }
         } else if let Some(sender) = view.copies.message_sender(short) {
             let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
-            let arrival = Arrival { now, clock, acquaintance_ms: 0 };
+            let arrival = ArrivalClocks { now, clock, acquaintance_ms: 0 };
             self.queues.add_gap(id, |start| start.judge(last, &arrival));
         }
     }
@@ -247,9 +247,9 @@ impl Inbox {
         self.tell_peers(view, id, sender, kept_ms);
     }
 
-    fn tell_peers(&mut self, view: &mut View, id: &[u8], sender: Sender, kept_ms: u64) {
-        let Sender { origin, clock, is_delivered, .. } = sender;
-        let last = Omitted { origin, stamp: self.positions.of(origin).last, version: 0 };
+    fn tell_peers(&mut self, view: &mut View, id: &[u8], sender: MessageSender, kept_ms: u64) {
+        let MessageSender { origin, clock, is_delivered, .. } = sender;
+        let last = OmittedMessages { origin, stamp: self.positions.of(origin).last, version: 0 };
         if last.stamp.number > 0 {
             let (is_needed, until_us) = (!is_delivered, view.moment().uptime_us + 2000 * kept_ms);
             remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
@@ -262,8 +262,8 @@ impl Inbox {
         &mut self,
         view: &mut View,
         id: &[u8],
-        last: Omitted,
-        arrival: Arrival,
+        last: OmittedMessages,
+        arrival: ArrivalClocks,
         kept_ms: u64,
     ) {
         let now_us = arrival.now.uptime_us;
@@ -283,10 +283,16 @@ impl Inbox {
     }
 
     /// Delivers a message of this host to its own readers.
-    pub(super) fn on_sent(&mut self, view: &View, content: Content<'_>, origin: u64, stamp: Stamp) {
+    pub(super) fn on_sent(
+        &mut self,
+        view: &View,
+        content: Content<'_>,
+        origin: u64,
+        stamp: MessageStamp,
+    ) {
         self.positions.of(origin).last = stamp;
         if content.is_for(view.id()) {
-            self.queues.add(view.id(), content, |_| Verdict::New);
+            self.queues.add(view.id(), content, |_| Timeliness::New);
         }
     }
 

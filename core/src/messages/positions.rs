@@ -4,22 +4,22 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 
 use crate::maps::senders::Senders;
-use crate::wire::ages::Stamp;
+use crate::wire::ages::MessageStamp;
 
 /// The maximum number of positions beyond one for each sender whose map the host holds.
 const MAX_SPARE: usize = 16_384;
 
 #[derive(Debug, Default)]
-pub(super) struct Position {
-    pub(super) last: Stamp,
+pub(super) struct SenderPosition {
+    pub(super) last: MessageStamp,
     /// The last message that readers were told is missing, on a peer's word. It may still arrive.
-    pub(super) reported: Stamp,
+    pub(super) reported: MessageStamp,
     /// The host keeps this position until this uptime, even if it holds no map of the origin.
     pub(super) until_us: u64,
 }
 
-impl Position {
-    pub(super) fn is_before(&self, stamp: Stamp) -> bool {
+impl SenderPosition {
+    pub(super) fn is_before(&self, stamp: MessageStamp) -> bool {
         stamp.number > 0
             && (self.last.generation, self.last.number) < (stamp.generation, stamp.number)
     }
@@ -27,7 +27,7 @@ impl Position {
     /// Whether messages are missing between the position and the later message `stamp`. In a new
     /// generation of the sender's map, numbers are expected from 1 in two cases: the sender runs an
     /// earlier release (`counts_anew`), or its number went back because it restored a snapshot.
-    pub(super) fn has_gap_to(&self, stamp: Stamp, counts_anew: bool) -> bool {
+    pub(super) fn has_gap_to(&self, stamp: MessageStamp, counts_anew: bool) -> bool {
         let is_anew = (counts_anew || stamp.number <= self.last.number)
             && self.last.generation < stamp.generation;
         stamp.number - 1 > if is_anew { 0 } else { self.last.number }
@@ -35,10 +35,10 @@ impl Position {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Positions(BTreeMap<u64, Position>);
+pub(super) struct Positions(BTreeMap<u64, SenderPosition>);
 
 impl Positions {
-    pub(super) fn of(&mut self, origin: u64) -> &mut Position {
+    pub(super) fn of(&mut self, origin: u64) -> &mut SenderPosition {
         self.0.entry(origin).or_default()
     }
 

@@ -8,11 +8,11 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::{Error, Limit};
-use crate::maps::senders::{EVER_MS, LEAP_MS, Sender, SenderClock};
-use crate::messages::envelope::{Content, Envelope, Header, Stage, key_index, message_key};
+use crate::maps::senders::{EVER_MS, LEAP_MS, MessageSender, SenderClock};
+use crate::messages::envelope::{Content, Envelope, Header, ShutdownStage, key_index, message_key};
 use crate::messages::keys::{Kept, MessageKeys};
 use crate::state::view::View;
-use crate::wire::ages::{Reading, Stamp};
+use crate::wire::ages::{MessageStamp, Reading};
 use crate::wire::entry::Op;
 use crate::wire::reserved::{self, HEADER, MARKER};
 use crate::wire::short::keyed_hash;
@@ -26,11 +26,11 @@ pub(crate) struct Poster {
     origin: u64,
     keys: MessageKeys,
     /// The stamp of the last message.
-    last: Stamp,
+    last: MessageStamp,
     /// The version of the last message of this process, or 0.
     posted: u64,
     /// How far the host's shutdown has come, as the marker tells. A new message resets it.
-    stage: Stage,
+    stage: ShutdownStage,
     /// The longest time between two ticks in which a message was sent.
     lag_ms: u64,
 }
@@ -57,7 +57,7 @@ impl Poster {
         data: &mut Data,
         content: Content<'_>,
         kept_ms: u64,
-    ) -> Result<(u64, Stamp), Error> {
+    ) -> Result<(u64, MessageStamp), Error> {
         data.writer().check_writable()?;
         let (limits, topic_len) = (&data.state.env.config.limits, content.topic.len() as u64);
         let max_bytes = MAX_BYTES.min(limits.participant_bytes / 4) as usize;
@@ -73,8 +73,11 @@ impl Poster {
             _ => self.begin(data, kept_ms)?,
         };
         let (generation, number) = (data.own().generation, self.last.number + 1);
-        let stamp =
-            Stamp { generation, number, sent_us: own.clock.read(data.state.moment()).now_us };
+        let stamp = MessageStamp {
+            generation,
+            number,
+            sent_us: own.clock.read(data.state.moment()).now_us,
+        };
         let mut value = Vec::with_capacity(Content::OVERHEAD + content.value.len());
         stamp.put(&mut value);
         content.put(&mut value);
@@ -87,9 +90,10 @@ impl Poster {
         // assume the greatest error until the next tick.
         let lag_ms = if data.state.env.is_node() { 0 } else { LEAP_MS };
         let clock = own.clock.with_lag(lag_ms);
-        data.state.view.copies.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
+        data.state.view.copies.senders.own =
+            Some(MessageSender { stamped: self.posted, clock, ..own });
         self.keys.fill(index, value.len(), now_ms);
-        (self.last, self.stage) = (stamp, Stage::Running);
+        (self.last, self.stage) = (stamp, ShutdownStage::Running);
         self.delete_oldest(data, dropped.saturating_sub(1));
         Ok((own.origin, stamp))
     }
@@ -97,14 +101,14 @@ impl Poster {
     /// Writes the header and the marker, if they are missing. The map lacks them at first, and when
     /// the host rejoins after it has departed.
     #[cold]
-    fn begin(&mut self, data: &mut Data, kept_ms: u64) -> Result<Sender, Error> {
+    fn begin(&mut self, data: &mut Data, kept_ms: u64) -> Result<MessageSender, Error> {
         let (now, origin) = (data.state.moment(), self.origin);
         let clock =
             SenderClock::new(Reading { now_us: now.wall_us, lag_ms: 0, steady_ms: EVER_MS }, now);
-        let own = *data.state.view.copies.senders.own.get_or_insert(Sender {
+        let own = *data.state.view.copies.senders.own.get_or_insert(MessageSender {
             origin,
             clock,
-            ..Sender::default()
+            ..MessageSender::default()
         });
         let header = Header { origin: own.origin, kept_ms }.text();
         let op = Op { key: &HEADER, value: Some(header.as_bytes()) };
@@ -115,18 +119,21 @@ impl Poster {
         if !has_marker || written != op.value && !self.has_messages() {
             data.writer().write_all(&[op])?;
             if self.last.number == 0 {
-                self.last =
-                    Stamp { generation: data.own().generation, number: 0, sent_us: now.wall_us };
+                self.last = MessageStamp {
+                    generation: data.own().generation,
+                    number: 0,
+                    sent_us: now.wall_us,
+                };
             }
             (self.keys, self.stage) = Default::default();
-            self.mark(data, Stage::Running)?;
+            self.mark(data, ShutdownStage::Running)?;
         }
         Ok(own)
     }
 
     /// Writes the marker with at least `stage`, if the host has ever sent a message. This triggers
     /// no compaction, because receivers expect a `Leave` entry to follow the marker directly.
-    pub(super) fn mark(&mut self, data: &mut Data, stage: Stage) -> Result<(), Error> {
+    pub(super) fn mark(&mut self, data: &mut Data, stage: ShutdownStage) -> Result<(), Error> {
         let Some(own) = data.state.copies.senders.own else { return Ok(()) };
         data.writer().check_writable()?;
         let mut value = Vec::new();
@@ -134,14 +141,14 @@ impl Poster {
         self.stage = self.stage.max(stage);
         value.push(self.stage as u8);
         let stamped = data.writer().write_alone(&[Op { key: &MARKER, value: Some(&value) }])?;
-        data.state.view.copies.senders.own = Some(Sender { stamped, ..own });
+        data.state.view.copies.senders.own = Some(MessageSender { stamped, ..own });
         Ok(())
     }
 
     /// Notes for the next marker that all members have confirmed the last marker.
     pub(crate) fn note_delivered(&mut self) {
-        if self.stage == Stage::Closing {
-            self.stage = Stage::Delivered;
+        if self.stage == ShutdownStage::Closing {
+            self.stage = ShutdownStage::Delivered;
         }
     }
 
@@ -205,9 +212,9 @@ impl Poster {
             && data.writer().check_writable().is_ok()
         {
             let sent_us = own.clock.read(data.state.moment()).now_us;
-            self.last = Stamp { generation, number: self.last.number + 1, sent_us };
+            self.last = MessageStamp { generation, number: self.last.number + 1, sent_us };
             // This fails only if the map is full, or has run out of versions.
-            let _ = self.mark(data, Stage::Running);
+            let _ = self.mark(data, ShutdownStage::Running);
         }
     }
 

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use crate::messages::delivery::{Delivery, MessageKind};
 use crate::messages::envelope::Content;
-use crate::messages::start::{Start, Verdict};
+use crate::messages::start::{ReaderStart, Timeliness};
 
 /// Beyond this many bytes, a queue drops its oldest messages.
 const MAX_BYTES: usize = 32 << 20;
@@ -19,16 +19,16 @@ const SPARE_CAPACITY: usize = 1024;
 pub struct ReaderId(u64);
 
 #[derive(Debug, Default)]
-struct Queue {
+struct ReaderQueue {
     prefix: Vec<u8>,
-    start: Start,
+    start: ReaderStart,
     /// The senders of the dropped messages. The reader gets a gap for each before any message.
     lost: BTreeSet<Vec<u8>>,
     messages: VecDeque<Delivery>,
     bytes: usize,
 }
 
-impl Queue {
+impl ReaderQueue {
     fn push(&mut self, message: Delivery) {
         while self.bytes + message.memory() > MAX_BYTES
             && let Some(oldest) = self.pop()
@@ -63,14 +63,14 @@ impl Queue {
 /// The queues of all readers. A reader gets only what was sent at its start or later.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    all: BTreeMap<ReaderId, Queue>,
+    all: BTreeMap<ReaderId, ReaderQueue>,
     opened: u64,
 }
 
 impl Queues {
-    pub(super) fn open(&mut self, prefix: &[u8], start: Start) -> ReaderId {
+    pub(super) fn open(&mut self, prefix: &[u8], start: ReaderStart) -> ReaderId {
         self.opened += 1;
-        let queue = Queue { prefix: prefix.to_vec(), start, ..Queue::default() };
+        let queue = ReaderQueue { prefix: prefix.to_vec(), start, ..ReaderQueue::default() };
         self.all.insert(ReaderId(self.opened), queue);
         ReaderId(self.opened)
     }
@@ -83,24 +83,24 @@ impl Queues {
         &mut self,
         sender: &[u8],
         content: Content<'_>,
-        judge: impl Fn(&Start) -> Verdict,
+        judge: impl Fn(&ReaderStart) -> Timeliness,
     ) {
         let (Content { topic, value, .. }, mut message) = (content, None);
         for queue in self.all.values_mut() {
             let new = || Delivery::new(MessageKind::Message, sender, topic, value);
             match judge(&queue.start) {
-                Verdict::New if topic.starts_with(&queue.prefix) => {
+                Timeliness::New if topic.starts_with(&queue.prefix) => {
                     queue.push(message.get_or_insert_with(new).clone())
                 }
-                Verdict::Unknown => queue.push_gap(sender),
-                Verdict::New | Verdict::Old => {}
+                Timeliness::Unknown => queue.push_gap(sender),
+                Timeliness::New | Timeliness::Old => {}
             }
         }
     }
 
     /// Adds a gap whatever a reader's prefix is, because the missing messages' topics are unknown.
-    pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&Start) -> Verdict) {
-        let queues = self.all.values_mut().filter(|queue| judge(&queue.start) != Verdict::Old);
+    pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&ReaderStart) -> Timeliness) {
+        let queues = self.all.values_mut().filter(|queue| judge(&queue.start) != Timeliness::Old);
         queues.for_each(|queue| queue.push_gap(sender));
     }
 

@@ -15,7 +15,7 @@ use crate::maps::change::OwnChange;
 use crate::maps::expiry::Expiry;
 use crate::maps::id::Id;
 use crate::persist::adopt::{adopt, adopt_own};
-use crate::records::queue::Queue;
+use crate::records::queue::UnsavedQueue;
 use crate::records::record::{Growth, ProcessInfo, Record};
 use crate::records::stored::Stored;
 use crate::state::State;
@@ -294,7 +294,7 @@ impl Recovery {
         if !is_relaxed {
             host.data.state.own_map.hide_unsaved(&host.data.state.view.copies);
         }
-        let mut queue = Queue::new(is_relaxed);
+        let mut queue = UnsavedQueue::new(is_relaxed);
         let view = host.view();
         let process = ProcessInfo {
             cluster: view.env.cluster,

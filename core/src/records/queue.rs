@@ -9,7 +9,7 @@ use crate::records::record::Record;
 
 /// The queue of changes that are not stored yet, and the status of the store.
 #[derive(Debug, Default)]
-pub(crate) struct Queue {
+pub(crate) struct UnsavedQueue {
     is_relaxed: bool,
     is_starting: bool,
     /// The encoded records that the program has yet to take.
@@ -24,9 +24,9 @@ pub(crate) struct Queue {
     has_ended: bool,
 }
 
-impl Queue {
+impl UnsavedQueue {
     pub(crate) fn new(is_relaxed: bool) -> Self {
-        Queue { is_relaxed, ..Queue::default() }
+        UnsavedQueue { is_relaxed, ..UnsavedQueue::default() }
     }
 
     /// Whether readers and peers see changes before they are stored.

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::ground::membership::Status;
-use crate::maps::copy::{Replica, Settings};
+use crate::maps::copy::{CopySettings, Replica};
 use crate::maps::extras::MissedCompaction;
 use crate::maps::suspects::Suspects;
 use crate::shared::key::{SharedKey, Withheld};
@@ -42,7 +42,7 @@ pub(crate) enum Stored<'a> {
 }
 
 impl<'a> Stored<'a> {
-    pub(crate) fn read(reader: &mut Reader<'a>, settings: Settings<'_>) -> Result<Self, Error> {
+    pub(crate) fn read(reader: &mut Reader<'a>, settings: CopySettings<'_>) -> Result<Self, Error> {
         let (id, generation) = (reader.id()?, reader.generation()?);
         match reader.rest().first() {
             Some(&SHARED) => Stored::read_key(id, generation, reader),
@@ -147,7 +147,7 @@ impl Replica {
     }
 
     /// Reads all fields after the generation.
-    fn read_rest(self, reader: &mut Reader<'_>, settings: Settings<'_>) -> Result<Self, Error> {
+    fn read_rest(self, reader: &mut Reader<'_>, settings: CopySettings<'_>) -> Result<Self, Error> {
         let mut copy = Replica { status: Status::read(reader)?, ..self };
         let max_version = reader.version()?;
         let gc_version = reader.version()?;

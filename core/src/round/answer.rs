@@ -3,14 +3,14 @@
 
 use alloc::vec::Vec;
 
-use crate::round::compare::{Comparison, Coverage, Missing, Summary, Wanted};
+use crate::round::compare::{Comparison, ComparisonSummary, Coverage, Missing, Wanted};
 use crate::round::context::Context;
 use crate::round::describe::Request;
 use crate::round::grant::Grant;
-use crate::round::resume::{Position, Progress};
-use crate::round::sweep::Found;
+use crate::round::resume::{ResumePoint, RoundProgress};
+use crate::round::sweep::SweepFindings;
 use crate::round::terms::Terms;
-use crate::round::write::{Draft, write};
+use crate::round::write::{MessageDraft, write};
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -33,7 +33,7 @@ pub(crate) fn answer(
     let mut asked = None;
     if terms.policy.resumes
         && let Some(rest) =
-            Position::after(terms.stream.asked, view, message, summary.until, cx.is_news)
+            ResumePoint::after(terms.stream.asked, view, message, summary.until, cx.is_news)
     {
         let start = start_of_rest(rest, message, &request, &missing);
         request = Request::Rest(start.short);
@@ -46,7 +46,7 @@ pub(crate) fn answer(
         return None;
     }
 
-    let mut draft = Draft {
+    let mut draft = MessageDraft {
         kind: if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack },
         peer: Some((message.sender.short, message.sender.generation)),
         missing,
@@ -64,7 +64,7 @@ pub(crate) fn answer(
             None => view.held_count().saturating_sub(draft.missing.len()),
             Some(_) => 0,
         };
-        draft.progress = Some(Progress::after(message, terms.stream.progress, in_sync));
+        draft.progress = Some(RoundProgress::after(message, terms.stream.progress, in_sync));
         cx.asked = asked;
     } else if message.kind == Kind::Syn
         && matches!(summary.coverage, Coverage::PartialSketch { .. })
@@ -87,7 +87,7 @@ pub(crate) fn answer(
 fn note_findings(
     view: &View,
     message: &Message<'_>,
-    summary: Summary,
+    summary: ComparisonSummary,
     request: &Request,
     terms: &Terms,
     cx: &mut Context,
@@ -100,7 +100,7 @@ fn note_findings(
     cx.is_complete_syn = message.kind == Kind::Syn && summary.coverage == Coverage::Complete;
     cx.is_partial = !matches!(summary.coverage, Coverage::Nothing | Coverage::Complete);
     if terms.policy.sweeps {
-        let found = Found {
+        let found = SweepFindings {
             coverage: summary.coverage,
             is_news: cx.is_news,
             has_skipped: cx.has_skipped,
@@ -114,7 +114,7 @@ fn note_findings(
 fn choose_request(
     message: &Message<'_>,
     wants: Vec<Wanted>,
-    summary: &Summary,
+    summary: &ComparisonSummary,
     terms: &Terms,
 ) -> Request {
     match message.kind {
@@ -134,11 +134,11 @@ fn choose_request(
 
 /// Returns where to start the request for the `rest` of the updates on a stream.
 fn start_of_rest(
-    rest: Position,
+    rest: ResumePoint,
     message: &Message<'_>,
     request: &Request,
     missing: &[Missing<'_>],
-) -> Position {
+) -> ResumePoint {
     // A message has only one request, so this one replaces the want. It must therefore start no
     // later than the first wanted participant.
     let mut first = match request {
@@ -151,7 +151,7 @@ fn start_of_rest(
         first = missing.iter().map(|missing| missing.short).chain(first).min();
     }
     match first {
-        Some(first) if first < rest.short => Position::start(first),
+        Some(first) if first < rest.short => ResumePoint::start(first),
         _ => rest,
     }
 }
@@ -166,7 +166,7 @@ fn needs_answer(message: &Message<'_>, has_news: bool, terms: &Terms) -> bool {
 
 /// Estimates how many generations and versions differed between the two hosts. Returns `None` if
 /// the message allows no estimate.
-fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
+fn differences(message: &Message<'_>, summary: ComparisonSummary) -> Option<usize> {
     let numbers = |from: u64| if from == 0 { 2 } else { 1 };
     match summary.coverage {
         Coverage::Complete => Some(summary.differences),

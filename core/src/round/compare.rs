@@ -34,12 +34,12 @@ pub(crate) struct Comparison<'a> {
     pub(crate) missing: Vec<Missing<'a>>,
     /// The participants whose updates this host lacks, sorted by short id.
     pub(crate) wants: Vec<Wanted>,
-    pub(crate) summary: Summary,
+    pub(crate) summary: ComparisonSummary,
 }
 
 /// The extent of a comparison, and its results other than the missing updates.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Summary {
+pub(crate) struct ComparisonSummary {
     pub(crate) coverage: Coverage,
     /// The approximate number of differing generations and versions that were found.
     pub(crate) differences: usize,

@@ -2,7 +2,7 @@
 
 use crate::maps::log::checksum::Checksum;
 use crate::round::policy::Policy;
-use crate::round::resume::{Position, Progress};
+use crate::round::resume::{ResumePoint, RoundProgress};
 use crate::round::sweep::Sweep;
 use crate::wire::push::Weight;
 use crate::wire::short::ShortId;
@@ -52,11 +52,11 @@ pub(crate) struct Context {
     /// Whether the peer will reply to the answer.
     pub(crate) asks: bool,
     /// The position from which the answer requests the remaining updates.
-    pub(crate) asked: Option<Position>,
+    pub(crate) asked: Option<ResumePoint>,
     /// Whether some updates did not fit into the answer.
     pub(crate) has_omitted: bool,
     /// The state of the round, if it resumes after the omitted updates.
-    pub(crate) progress: Option<Progress>,
+    pub(crate) progress: Option<RoundProgress>,
     /// The version and checksum of this host's own map. Set if the answer contains any updates.
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.

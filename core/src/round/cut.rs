@@ -8,7 +8,7 @@
 use alloc::vec::Vec;
 
 use crate::round::context::Context;
-use crate::round::terms::{Pushes, Terms};
+use crate::round::terms::{PushMode, Terms};
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Writer};
@@ -22,7 +22,7 @@ pub(crate) const MAX_LIGHT_CELLS: usize = 96;
 pub(crate) fn agreed_weight(message: &Message<'_>, terms: &Terms) -> Weight {
     let announced = || Extensions::features(message).unwrap_or_default().weight;
     match message.kind {
-        Kind::Syn if terms.stream.pushes == Pushes::Agreed => announced(),
+        Kind::Syn if terms.stream.pushes == PushMode::Agreed => announced(),
         Kind::Syn => Weight::Full,
         Kind::SynAck => terms.stream.weight.max(announced()),
         Kind::Ack => terms.stream.weight,

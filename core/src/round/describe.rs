@@ -277,7 +277,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let range_len = if range == Range::COMPLETE { 1 } else { 17 };
     let mut lines =
         RequestSections::new(RequestKind::Digest(range), space.saturating_sub(range_len));
-    let mut codec = digest::LineCodec::start(range);
+    let mut codec = digest::DigestCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
         let (generation, max_version) = match copy.line() {
@@ -300,7 +300,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
 fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestSections {
     let write = |wanted: &[Wanted]| {
         let mut lines = RequestSections::new(RequestKind::Want, space);
-        let mut codec = want::LineCodec::default();
+        let mut codec = want::WantCodec::default();
         let fits = |wanted: &&Wanted| {
             let copy = wanted.is_held.then_some((wanted.line.short, view));
             lines.add(copy, |out| codec.put(out, &wanted.line))

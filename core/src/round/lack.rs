@@ -7,7 +7,7 @@ use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::view::View;
 use crate::wire::bounds::EVICTED;
-use crate::wire::ledger::Objection;
+use crate::wire::ledger::LedgerObjection;
 use crate::wire::short::ShortId;
 
 /// Some updates or the eviction of one participant, or one write of a shared key.
@@ -27,7 +27,7 @@ pub struct Lack {
 impl Lack {
     /// The peer holds a value whose delete is forgotten. The objection is no update that the peer
     /// could refuse, so `from` equals `to`.
-    pub(crate) const fn of_delete(&Objection { key, version, .. }: &Objection) -> Lack {
+    pub(crate) const fn of_delete(&LedgerObjection { key, version, .. }: &LedgerObjection) -> Lack {
         Lack { subject: (key, version), from: version, to: version, is_shared: true }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A truncated message reports a short id below which no updates were omitted. The receiver
 //! requests the rest from there. A round thus makes one pass over all short ids, and the receiver
-//! stores only its [`Position`]. The sender's [`Progress`] decides whether it may send the rest in
+//! stores only its [`ResumePoint`]. The sender's [`RoundProgress`] decides whether it may send the rest in
 //! any order.
 
 use crate::round::compare::Missing;
@@ -21,7 +21,7 @@ const LINE_LEN: usize = 24;
 
 /// The state of a round on a stream, as the sender of updates sees it.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Progress {
+pub(crate) struct RoundProgress {
     /// The position from which the peer has requested the rest, or 0 in its first request.
     asked: ShortId,
     /// The size of the digest in that request, in bytes.
@@ -32,7 +32,7 @@ pub(crate) struct Progress {
     pub(crate) truncated: Option<ShortId>,
 }
 
-impl Progress {
+impl RoundProgress {
     /// Returns the progress after the peer's `message`, which showed `in_sync` copies to be equal.
     /// `before` is the progress after the previous message of the round, if that omitted updates.
     pub(crate) fn after(message: &Message<'_>, before: Option<Self>, in_sync: usize) -> Self {
@@ -40,7 +40,11 @@ impl Progress {
             Some(digest) if message.kind != Kind::Syn => (digest.range.first, digest.len()),
             _ => (0, 0),
         };
-        Progress { asked, digest_len, ..before.unwrap_or(Progress { in_sync, ..Self::default() }) }
+        RoundProgress {
+            asked,
+            digest_len,
+            ..before.unwrap_or(RoundProgress { in_sync, ..Self::default() })
+        }
     }
 
     /// Whether the peer has not asked for a rest yet.
@@ -50,7 +54,7 @@ impl Progress {
 
     /// Returns the progress after a message that became full at the participant `truncated`.
     pub(crate) const fn truncated_at(self, truncated: Option<ShortId>) -> Self {
-        Progress { truncated, ..self }
+        RoundProgress { truncated, ..self }
     }
 
     /// Returns how far the reported position must stay below the first omitted participant, if the
@@ -77,7 +81,7 @@ impl Progress {
 
 /// The point in the short id order from which a host requests the remaining updates on a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Position {
+pub(crate) struct ResumePoint {
     pub(crate) short: ShortId,
     /// The version at which this round stops fetching participant `short`: the sender's highest
     /// known version when the first updates came, or 0 until then. Without this bound, a round
@@ -116,9 +120,9 @@ impl Truncation {
     }
 }
 
-impl Position {
+impl ResumePoint {
     pub(crate) const fn start(short: ShortId) -> Self {
-        Position { short, until: 0 }
+        ResumePoint { short, until: 0 }
     }
 
     /// Returns the position from which to request more updates after `message` was applied to
@@ -140,12 +144,12 @@ impl Position {
                 // The comparison finds the omitted updates only in the range of the digest.
                 let first = message.digest.map_or(0, |digest| digest.range.first);
                 let omitted = message.more.and_then(|more| more.from).filter(|from| *from < first);
-                omitted.or(until).map(Position::start)
+                omitted.or(until).map(ResumePoint::start)
             }
             _ => {
                 let truncation = Truncation::of(message)?;
                 let is_held = truncation.is_held_by(view.held(truncation.short));
-                Position::after_truncation(asked, truncation, is_news || is_held)
+                ResumePoint::after_truncation(asked, truncation, is_news || is_held)
             }
         }
     }
@@ -159,16 +163,16 @@ impl Position {
     ) -> Option<Self> {
         let Truncation { short, to, horizon, .. } = truncation;
         let Some(asked) = asked.filter(|asked| short <= asked.short) else {
-            return Some(Position { short, until: horizon });
+            return Some(ResumePoint { short, until: horizon });
         };
         let is_complete = asked.until > 0 && to >= asked.until;
         if is_accepted && !is_complete {
             let until = if asked.until > 0 { asked.until } else { horizon };
-            return Some(Position { until, ..asked });
+            return Some(ResumePoint { until, ..asked });
         }
         // Either this participant is complete, or a limit refused its updates and would refuse them
         // again. In both cases, continue with the next participant.
-        (asked.short | (STEP - 1)).checked_add(1).map(Position::start)
+        (asked.short | (STEP - 1)).checked_add(1).map(ResumePoint::start)
     }
 }
 
@@ -176,8 +180,8 @@ impl Position {
 mod tests {
     use super::*;
 
-    const fn at(short: ShortId) -> Position {
-        Position::start(short)
+    const fn at(short: ShortId) -> ResumePoint {
+        ResumePoint::start(short)
     }
 
     #[test]
@@ -198,7 +202,7 @@ mod tests {
         ] {
             let truncation = Truncation { short: from, generation: 1, to: 0, horizon: 0 };
             assert_eq!(
-                Position::after_truncation(asked, truncation, is_news),
+                ResumePoint::after_truncation(asked, truncation, is_news),
                 after,
                 "{asked:?} {from:?}"
             );
@@ -208,13 +212,16 @@ mod tests {
     #[test]
     fn a_participant_that_keeps_writing_does_not_hold_up_the_others() {
         let truncation = |to, horizon| Truncation { short: 320, generation: 1, to, horizon };
-        let (first, next) = (Position { short: 320, until: 90 }, Some(at(336)));
-        assert_eq!(Position::after_truncation(None, truncation(50, 90), true), Some(first));
+        let (first, next) = (ResumePoint { short: 320, until: 90 }, Some(at(336)));
+        assert_eq!(ResumePoint::after_truncation(None, truncation(50, 90), true), Some(first));
         assert_eq!(
-            Position::after_truncation(Some(at(320)), truncation(50, 90), true),
+            ResumePoint::after_truncation(Some(at(320)), truncation(50, 90), true),
             Some(first)
         );
-        assert_eq!(Position::after_truncation(Some(first), truncation(89, 150), true), Some(first));
-        assert_eq!(Position::after_truncation(Some(first), truncation(90, 150), true), next);
+        assert_eq!(
+            ResumePoint::after_truncation(Some(first), truncation(89, 150), true),
+            Some(first)
+        );
+        assert_eq!(ResumePoint::after_truncation(Some(first), truncation(90, 150), true), next);
     }
 }

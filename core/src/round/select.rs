@@ -14,14 +14,14 @@ use crate::maps::perishable::Label;
 use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
-use crate::round::resume::Progress;
+use crate::round::resume::RoundProgress;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Writer;
 use crate::wire::short::ShortId;
 
 /// A summary of the updates that did not fit into a delta.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Omitted {
+pub(crate) struct OmittedUpdates {
     /// The estimated number of generations and versions in which the peer remains behind.
     pub(crate) numbers: u64,
     /// If updates were omitted, a short id below which all participants are complete.
@@ -89,10 +89,10 @@ pub(crate) fn select(
     order: Order,
     rng: &mut Rng,
     share: DeltaBudget,
-    progress: Option<Progress>,
-) -> Omitted {
+    progress: Option<RoundProgress>,
+) -> OmittedUpdates {
     if missing.is_empty() {
-        return Omitted::default();
+        return OmittedUpdates::default();
     }
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     out.delta(share.bytes, expected.min(share.bytes), |out, bytes| match progress {
@@ -134,7 +134,7 @@ fn datagram(
     order: Order,
     rng: &mut Rng,
     DeltaBudget { bytes: space, max_delta }: DeltaBudget,
-) -> Omitted {
+) -> OmittedUpdates {
     let large: Vec<&Missing<'_>> =
         missing.iter().filter(|missing| missing.next_len() > max_delta).collect();
     let is_started = |missing: &&&Missing<'_>| missing.has_partial();
@@ -156,7 +156,7 @@ fn datagram(
         fragmented.put_next_fragment(out, space - (out.len() - start) - labels);
     }
 
-    let mut omitted = Omitted::default();
+    let mut omitted = OmittedUpdates::default();
     for (missing, fit) in missing.iter().zip(fits) {
         if fit != Fit::All {
             omitted.add(missing);
@@ -179,8 +179,8 @@ fn stream(
     missing: &mut [Missing<'_>],
     order: Order,
     free: Quota,
-    progress: Progress,
-) -> Omitted {
+    progress: RoundProgress,
+) -> OmittedUpdates {
     missing.sort_by_key(|missing| missing.short);
     let sizes = missing.iter().map(|missing| (missing.len(), missing.updates.max_remaining()));
     let has_choice = missing.len() > 1 && !fit_together(sizes, free);
@@ -207,7 +207,7 @@ fn stream(
         Ordering::Depth => in_sequence(out, sorted.into_iter(), free),
         Ordering::Breadth => side_by_side(out, &sorted, even_share(missing, free), free),
     };
-    Omitted { from: omitted.from.map(|from| from - lead), ..omitted }
+    OmittedUpdates { from: omitted.from.map(|from| from - lead), ..omitted }
 }
 
 /// Writes all updates of one participant after another, until the message is full.
@@ -215,8 +215,8 @@ fn in_sequence<'m, 'a: 'm>(
     out: &mut Vec<u8>,
     missing: impl Iterator<Item = &'m Missing<'a>>,
     mut free: Quota,
-) -> Omitted {
-    let (start, mut omitted) = (out.len(), Omitted::default());
+) -> OmittedUpdates {
+    let (start, mut omitted) = (out.len(), OmittedUpdates::default());
     for missing in missing {
         if omitted.truncated.is_none() {
             let has_much = missing.partial.is_some_and(|(_, len)| len >= MIN_CONTINUED_LEN);
@@ -241,8 +241,8 @@ fn side_by_side(
     missing: &[&Missing<'_>],
     share: usize,
     mut free: Quota,
-) -> Omitted {
-    let (start, mut omitted) = (out.len(), Omitted::default());
+) -> OmittedUpdates {
+    let (start, mut omitted) = (out.len(), OmittedUpdates::default());
     for missing in missing {
         let reserved = free.entries.saturating_sub(share);
         free.entries -= reserved;
@@ -323,7 +323,7 @@ fn breadth(
     shares.map(|((missing, share), keep)| missing.put_with(keep, out, share)).collect()
 }
 
-impl Omitted {
+impl OmittedUpdates {
     fn add(&mut self, missing: &Missing<'_>) {
         self.from = Some(self.from.map_or(missing.short, |from| from.min(missing.short)));
         self.numbers += missing.numbers();

@@ -6,7 +6,7 @@
 
 use crate::round::cut::MAX_LIGHT_CELLS;
 use crate::round::describe::Request;
-use crate::round::terms::{Pushes, Terms};
+use crate::round::terms::{PushMode, Terms};
 use crate::wire::push::Weight;
 use crate::wire::short::STEP;
 use crate::wire::sketch::MAX_CELLS;
@@ -101,7 +101,7 @@ impl Sizing {
             mean if mean < IDLE_MEAN => 1,
             mean => mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS,
         };
-        let has_pushes = terms.stream.pushes == Pushes::Agreed;
+        let has_pushes = terms.stream.pushes == PushMode::Agreed;
         let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
         let mut cells = terms.stream.min_cells.max(cells as usize);
         if terms.stream.weight == Weight::Light {

@@ -103,7 +103,12 @@ impl Sweep {
     }
 
     /// Advances the sweep after a received datagram. Returns whether to start another round now.
-    pub(super) fn follow(&mut self, view: &View, message: &Message<'_>, found: Found) -> bool {
+    pub(super) fn follow(
+        &mut self,
+        view: &View,
+        message: &Message<'_>,
+        found: SweepFindings,
+    ) -> bool {
         let (peer, is_bulk) = (message.sender.short, found.is_news && message.more.is_some());
         self.is_behind = is_bulk || self.is_behind && message.kind != Kind::SynAck;
         if message.kind != Kind::SynAck {
@@ -182,7 +187,7 @@ impl Sweep {
 
 /// The results of applying a received datagram and comparing it with the host's state.
 #[derive(Clone, Copy)]
-pub(super) struct Found {
+pub(super) struct SweepFindings {
     pub(super) coverage: Coverage,
     pub(super) is_news: bool,
     pub(super) has_skipped: bool,

@@ -5,12 +5,12 @@ use alloc::sync::Arc;
 
 use crate::config::Config;
 use crate::error::Error;
-use crate::round::compare::{Coverage, Summary};
+use crate::round::compare::{ComparisonSummary, Coverage};
 use crate::round::policy::Policy;
-use crate::round::resume::{Position, Progress};
+use crate::round::resume::{ResumePoint, RoundProgress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, StartStage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::push::{Features, Push, Weight};
@@ -43,7 +43,7 @@ pub struct Terms {
     /// Whether to send the section `skipped`.
     pub(crate) has_skipped: bool,
     /// The section `stage` to send.
-    pub(crate) stage: Stage,
+    pub(crate) stage: StartStage,
 }
 
 /// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
@@ -52,7 +52,7 @@ pub struct Terms {
 pub struct StreamTerms {
     /// The kind of message that must come next in a round, or `None` if only a push can come.
     pub(crate) expected: Option<Kind>,
-    pub(crate) pushes: Pushes,
+    pub(crate) pushes: PushMode,
     /// The features that this end announces until the other end has agreed.
     pub(crate) offer: Features,
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
@@ -62,9 +62,9 @@ pub struct StreamTerms {
     /// The least size of the sketch in a Syn.
     pub(crate) min_cells: usize,
     /// The position from which this end last requested the remaining updates.
-    pub(crate) asked: Option<Position>,
+    pub(crate) asked: Option<ResumePoint>,
     /// The state of the round, if the previous message of this end omitted updates.
-    pub(crate) progress: Option<Progress>,
+    pub(crate) progress: Option<RoundProgress>,
     /// The weight of the round in progress.
     pub(crate) weight: Weight,
     /// Whether this end only receives updates.
@@ -83,7 +83,7 @@ impl StreamTerms {
     /// The terms without a stream: no peer, no earlier message, and all options off.
     pub(crate) const NONE: StreamTerms = StreamTerms {
         expected: None,
-        pushes: Pushes::Off,
+        pushes: PushMode::Off,
         offer: Features::NONE,
         message_bytes: (0, 0),
         perishable_bytes: usize::MAX,
@@ -101,7 +101,7 @@ impl StreamTerms {
 
 /// Whether a stream carries *pushes*: messages that deliver new changes at once, outside of rounds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pushes {
+pub(crate) enum PushMode {
     Off,
     /// This end accepts pushes, but the other end has not announced that it does.
     Offered,
@@ -172,7 +172,7 @@ impl View {
             call: None,
             accepts_channels: false,
             has_skipped: false,
-            stage: Stage::Ready,
+            stage: StartStage::Ready,
         }
     }
 }
@@ -211,12 +211,12 @@ impl Terms {
 
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.
     pub(crate) fn push_in(&self, message: &Message<'_>) -> Result<Option<Push>, Error> {
-        if self.stream.pushes == Pushes::Agreed { Extensions::push(message) } else { Ok(None) }
+        if self.stream.pushes == PushMode::Agreed { Extensions::push(message) } else { Ok(None) }
     }
 
     /// Whether the comparison found enough of the differences to continue the round. Up to a tenth
     /// may be left for the next round, unless this one must deliver everything.
-    pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {
+    pub(crate) const fn is_sufficient(&self, summary: &ComparisonSummary) -> bool {
         match summary.coverage {
             Coverage::Nothing => false,
             Coverage::PartialSketch { undecoded } => {

@@ -9,7 +9,7 @@ use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
 use crate::round::context::Context;
 use crate::round::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Request, describe};
-use crate::round::resume::Progress;
+use crate::round::resume::RoundProgress;
 use crate::round::select::{DeltaBudget, Order, select};
 use crate::round::terms::Terms;
 use crate::state::view::View;
@@ -29,7 +29,7 @@ const MIN_DESCRIPTION_LEN: usize = MIN_REQUEST_LEN + MAX_STATUS_LEN;
 
 /// The contents of an outgoing message, before they are fitted into the budget.
 #[derive(Debug)]
-pub(super) struct Draft<'a> {
+pub(super) struct MessageDraft<'a> {
     pub(super) kind: Kind,
     /// The short id and the generation of the peer, if it is known.
     pub(super) peer: Option<(ShortId, u64)>,
@@ -40,19 +40,19 @@ pub(super) struct Draft<'a> {
     /// If set, `missing` is complete only for short ids below this one.
     pub(super) until: Option<ShortId>,
     /// The state of the round, or `None` for a datagram.
-    pub(super) progress: Option<Progress>,
+    pub(super) progress: Option<RoundProgress>,
     pub(super) request: Request,
 }
 
 /// Encodes and packs a message, and records in `cx` what has gone into it.
 pub(super) fn write(
     view: &View,
-    draft: Draft<'_>,
+    draft: MessageDraft<'_>,
     extensions: &mut Extensions<'_>,
     terms: &Terms,
     cx: &mut Context,
 ) -> Vec<u8> {
-    let Draft { kind, peer, mut missing, shared_first, until, progress, request } = draft;
+    let MessageDraft { kind, peer, mut missing, shared_first, until, progress, request } = draft;
     let rng = &mut Rng::with_seed(cx.seed);
     let resumes = terms.policy.resumes;
     let budget = terms.budget.max(MIN_BUDGET);
@@ -97,7 +97,7 @@ pub(super) fn write(
     let order = Order {
         ordering: view.env.config.ordering,
         shared_first,
-        large_last: terms.policy.defers_large && progress.is_some_and(Progress::is_first),
+        large_last: terms.policy.defers_large && progress.is_some_and(RoundProgress::is_first),
         start: extensions.swept.map(|it| it.first),
     };
     let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);

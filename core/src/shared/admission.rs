@@ -10,7 +10,7 @@ use crate::error::Limit;
 use crate::shared::key::Withheld;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Source {
+pub(super) enum WriteSource {
     Peer,
     /// A state file, a snapshot, or a file of a data directory.
     File,
@@ -64,9 +64,9 @@ pub(super) enum Rank {
 }
 
 /// The first table. The first row that matches applies.
-pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
-    use Source::{File, Peer};
+pub(super) fn rank(source: WriteSource, trust: Trust, contest: Contest) -> Rank {
     use Trust::{Ahead, Dead, Sound};
+    use WriteSource::{File, Peer};
 
     let Contest { order, held_mark, is_held_ahead, is_stub, restores_value } = contest;
     match (order, source, trust, held_mark) {
@@ -88,7 +88,7 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
 /// Where the host can keep the new write. Hosts gossip only a fixed number of deletes, and of keys
 /// with a TTL. An old write may not be among them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Shelf {
     /// In the gossip. That always holds for a value without a TTL.
     Gossiped,
     /// Not in the gossip, but the value is live, and the host can keep it for its own readers. It
@@ -101,7 +101,7 @@ pub(super) enum Place {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum WriteVerdict {
     /// Store the write, with the [mark](Trust::mark) of its trust.
     Store,
     /// Keep the held write. Totals (cluster-wide counters) still see the loser, as they merge both.
@@ -123,29 +123,29 @@ pub(super) enum Verdict {
 /// The second table. The first row that matches applies. `exceeds` is a limit of this host that
 /// storing the write would exceed.
 pub(super) fn verdict(
-    source: Source,
+    source: WriteSource,
     trust: Trust,
     rank: Rank,
-    place: Place,
+    place: Shelf,
     exceeds: Option<Limit>,
-) -> Verdict {
-    use Place::{Ended, LocalOnly, Nowhere};
+) -> WriteVerdict {
     use Rank::{Loses, Unopposed};
-    use Source::{File, Peer};
+    use Shelf::{Ended, LocalOnly, Nowhere};
     use Trust::{Ahead, Dead, Sound};
+    use WriteSource::{File, Peer};
 
     match (rank, source, trust, place, exceeds) {
-        (Loses, ..) => Verdict::KeepHeld,
+        (Loses, ..) => WriteVerdict::KeepHeld,
         // Only an unopposed write is forgotten. One that wins must remove the older value.
-        (Unopposed, _, Sound, Ended, _) => Verdict::Forget,
-        (Unopposed, Peer, Sound, LocalOnly | Nowhere, _) => Verdict::ForgetLive,
-        (Unopposed, File, Sound, Nowhere, _) => Verdict::Forget,
-        (_, File, ..) => Verdict::Store,
-        (_, Peer, Dead, ..) => Verdict::Object,
-        (_, Peer, Ahead, ..) => Verdict::RefuseAhead,
+        (Unopposed, _, Sound, Ended, _) => WriteVerdict::Forget,
+        (Unopposed, Peer, Sound, LocalOnly | Nowhere, _) => WriteVerdict::ForgetLive,
+        (Unopposed, File, Sound, Nowhere, _) => WriteVerdict::Forget,
+        (_, File, ..) => WriteVerdict::Store,
+        (_, Peer, Dead, ..) => WriteVerdict::Object,
+        (_, Peer, Ahead, ..) => WriteVerdict::RefuseAhead,
         // Limits come last, so that the host frees memory only for a write that it would accept.
-        (_, Peer, Sound, _, Some(limit)) => Verdict::RefuseLimit(limit),
-        (_, Peer, Sound, _, None) => Verdict::Store,
+        (_, Peer, Sound, _, Some(limit)) => WriteVerdict::RefuseLimit(limit),
+        (_, Peer, Sound, _, None) => WriteVerdict::Store,
     }
 }
 

@@ -7,7 +7,7 @@
 
 use crate::error::{Error, Limit};
 use crate::ground::outcome::Outcome;
-use crate::shared::admission::{self, Contest, Place, Rank, Source, Trust, Verdict};
+use crate::shared::admission::{self, Contest, Rank, Shelf, Trust, WriteSource, WriteVerdict};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
 use crate::shared::losses::Overruled;
@@ -15,7 +15,7 @@ use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Retention};
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::Op;
-use crate::wire::ledger::Objection;
+use crate::wire::ledger::LedgerObjection;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -86,7 +86,7 @@ pub(super) fn admit(
     let exceeds = exceeded_limit(keys, held.as_ref(), new, &write);
     // A key has no version while its first write arrives in fragments.
     let held = held.as_ref().filter(|held| held.version > 0);
-    let source = if peer.is_some() { Source::Peer } else { Source::File };
+    let source = if peer.is_some() { WriteSource::Peer } else { WriteSource::File };
     let objection = objection(keys, short, held, new.version, &write);
     let trust = if objection.is_some() || new.is_set_aside() {
         Trust::Dead
@@ -102,8 +102,8 @@ pub(super) fn admit(
     let place = place(keys, short, new.version, &write);
 
     match admission::verdict(source, trust, rank, place, exceeds) {
-        Verdict::Store => {
-            if source == Source::Peer {
+        WriteVerdict::Store => {
+            if source == WriteSource::Peer {
                 if let Some(held) = held
                     && let Some(overruled) = overruled(keys, held, new)
                 {
@@ -112,7 +112,7 @@ pub(super) fn admit(
                 keys.index.counts.changes += 1;
             }
             keys.put_admitted(short, &SharedKey { withheld: trust.mark(), ..*new }, &write);
-            if source == Source::Peer && write.end_ms > 0 {
+            if source == WriteSource::Peer && write.end_ms > 0 {
                 keys.note_arrival(Expiring {
                     end_ms: write.expiry_ms(),
                     version: new.version,
@@ -120,10 +120,10 @@ pub(super) fn admit(
                 });
             }
         }
-        Verdict::KeepHeld => {
+        WriteVerdict::KeepHeld => {
             let is_repeat = held.is_some_and(|held| held.bytes == new.bytes);
             // A host's own write comes here once it is saved, and may have lost to another by then.
-            if source == Source::File
+            if source == WriteSource::File
                 && trust != Trust::Dead
                 && let Some(held) = held
                 && let Some(overruled) = overruled(keys, new, held)
@@ -134,20 +134,20 @@ pub(super) fn admit(
                 keys.tell_watchers(None, new.key, write.value);
             }
         }
-        Verdict::Forget => keys.ledger_mut().note_forgotten(new.version),
-        Verdict::ForgetLive => {
+        WriteVerdict::Forget => keys.ledger_mut().note_forgotten(new.version),
+        WriteVerdict::ForgetLive => {
             if held.is_none() {
                 keys.note_missed(new.version);
             }
             keys.ledger_mut().note_forgotten(new.version);
         }
-        Verdict::Object => {
+        WriteVerdict::Object => {
             if let (Some(peer), Some(objection)) = (peer, objection) {
                 keys.ledger_mut().object(peer, objection);
             }
         }
-        Verdict::RefuseLimit(limit) => return Outcome::Exceeds(limit),
-        Verdict::RefuseAhead => {
+        WriteVerdict::RefuseLimit(limit) => return Outcome::Exceeds(limit),
+        WriteVerdict::RefuseAhead => {
             note_refusal(keys, new.version, write.writer);
             return Outcome::Skipped;
         }
@@ -176,7 +176,7 @@ fn objection(
     held: Option<&SharedKey<'_>>,
     version: u64,
     write: &SharedValue<'_>,
-) -> Option<Objection> {
+) -> Option<LedgerObjection> {
     let ledger = keys.read().view.ledger();
     let is_ahead = |version| keys.read().too_far_ahead(version).is_some();
     if !write.is_permanent() {
@@ -190,7 +190,7 @@ fn objection(
         // lets the writer notice if the proof comes from an earlier process with its id.
         Some(held) if held.is_set_aside() && version <= held.version => {
             let span = ledger.span_around(keys.env().short(write.writer), version);
-            Some(Objection { key, version, span })
+            Some(LedgerObjection { key, version, span })
         }
         // The ledger (the record of replaced versions) proves nothing about a value that is held.
         Some(held) if held.version == version => None,
@@ -219,15 +219,15 @@ fn contest(
     }
 }
 
-fn place(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Place {
+fn place(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Shelf {
     if keys.remembered().would_keep(short, Retention::new(version, write, None)) {
-        Place::Gossiped
+        Shelf::Gossiped
     } else if write.value.is_none() || write.end_ms <= keys.read().now_ms() {
-        Place::Ended
+        Shelf::Ended
     } else if keys.remembered().would_withhold(short, write.end_ms) {
-        Place::LocalOnly
+        Shelf::LocalOnly
     } else {
-        Place::Nowhere
+        Shelf::Nowhere
     }
 }
 

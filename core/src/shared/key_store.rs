@@ -9,7 +9,7 @@ use alloc::sync::Arc;
 
 use crate::shared::blocks::Blocks;
 use crate::shared::key::{SharedKey, Withheld};
-use crate::shared::key_table::{KeyTable, Row};
+use crate::shared::key_table::{KeyRow, KeyTable};
 use crate::wire::short::{ShortId, shared_short_id};
 
 /// The length of the first two fields of a record, which can change without a write.
@@ -76,7 +76,7 @@ impl KeyStore {
         let (mut rows, mut loaded) = (self.parts.rows.range(first, last), 0);
         core::iter::from_fn(move || {
             if loaded == 0 {
-                self.parts.blocks.load(rows.clone().take(LOAD_AHEAD).map(Row::address));
+                self.parts.blocks.load(rows.clone().take(LOAD_AHEAD).map(KeyRow::address));
                 loaded = LOAD_AHEAD;
             }
             loaded -= 1;
@@ -96,7 +96,7 @@ impl KeyStore {
         rows.put(short, |row| {
             self.len += usize::from(row.is_none());
             let old = row.map(|row| read(row, blocks));
-            let place = row.map(Row::address).zip(old.as_ref().map(len));
+            let place = row.map(KeyRow::address).zip(old.as_ref().map(len));
             self.bytes = self.bytes + len(new) - place.map_or(0, |(_, len)| len);
             let marks = marks(&SharedKey { changed_at: note(old), ..*new });
             let (address, record) = blocks.replace(place, len(new));
@@ -113,7 +113,7 @@ impl KeyStore {
 
     /// Changes the marks and `changed_at` of a key. Its entry stays as it is.
     pub(super) fn mark(&mut self, short: ShortId, change: impl FnOnce(&mut SharedKey<'_>)) {
-        if let Some(address) = self.parts.rows.get(short).map(Row::address) {
+        if let Some(address) = self.parts.rows.get(short).map(KeyRow::address) {
             let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
             let mut key = decode(record);
             change(&mut key);
@@ -162,7 +162,7 @@ impl Parts {
 }
 
 #[inline]
-fn read<'a>(row: &'a Row, blocks: &'a Blocks) -> SharedKey<'a> {
+fn read<'a>(row: &'a KeyRow, blocks: &'a Blocks) -> SharedKey<'a> {
     SharedKey { tie: Some(&row.tie), ..decode(blocks.at(row.address())) }
 }
 

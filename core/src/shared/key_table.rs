@@ -29,16 +29,16 @@ const MAX_LOAD: usize = 88;
 const GAP: ShortId = ShortId::MAX;
 
 #[derive(Clone, Debug)]
-pub(super) struct Row {
+pub(super) struct KeyRow {
     pub(super) short: ShortId,
     block: u32,
     offset: u16,
     pub(super) tie: TieCache,
 }
 
-impl Row {
+impl KeyRow {
     pub(super) fn new(short: ShortId, (block, offset): Address) -> Self {
-        Row { short, block, offset, tie: TieCache::default() }
+        KeyRow { short, block, offset, tie: TieCache::default() }
     }
 
     pub(super) const fn address(&self) -> Address {
@@ -51,24 +51,24 @@ impl Row {
 }
 
 #[derive(Clone, Debug)]
-struct Chunk {
+struct KeyChunk {
     /// The rows in ascending order, with gaps anywhere.
-    buckets: Arc<[Row]>,
+    buckets: Arc<[KeyRow]>,
     /// The number of rows, which is not 0.
     len: usize,
     /// The number of buckets for a difference of 2⁶⁴ between two short ids.
     scale: u64,
 }
 
-impl Chunk {
+impl KeyChunk {
     /// Spreads sorted rows over a new chunk.
-    fn new(rows: &[Row]) -> Self {
+    fn new(rows: &[KeyRow]) -> Self {
         let len = rows.len();
         let (first, last) = (rows[0].short, rows[len - 1].short);
         let size = len * 100 / NEW_LOAD + 2;
-        let buckets = repeat_with(|| Row::new(GAP, (0, 0))).take(size).collect();
+        let buckets = repeat_with(|| KeyRow::new(GAP, (0, 0))).take(size).collect();
         let scale = u64::MAX / ((last - first) / size as u64 + 1);
-        let (mut chunk, mut free) = (Chunk { buckets, len, scale }, 0);
+        let (mut chunk, mut free) = (KeyChunk { buckets, len, scale }, 0);
         let buckets = Arc::make_mut(&mut chunk.buckets);
         for (row, latest) in rows.iter().zip(size - len..) {
             let at = guess(row.short - first, scale).max(free).min(latest);
@@ -77,7 +77,7 @@ impl Chunk {
         chunk
     }
 
-    fn rows(&self) -> impl Iterator<Item = &Row> {
+    fn rows(&self) -> impl Iterator<Item = &KeyRow> {
         self.buckets.iter().filter(|row| !row.is_gap())
     }
 }
@@ -90,7 +90,7 @@ fn guess(distance: u64, scale: u64) -> usize {
 
 /// The place in the table where a short id is, or would be inserted.
 #[derive(Clone, Copy)]
-struct Place {
+struct RowPlace {
     chunk: usize,
     /// The bucket that the short id suggests.
     guess: usize,
@@ -104,22 +104,22 @@ pub(super) struct KeyTable {
     /// The lowest short id that each chunk had when it was built. A short id below all of these
     /// belongs to the first chunk.
     firsts: Vec<ShortId>,
-    chunks: Vec<Chunk>,
+    chunks: Vec<KeyChunk>,
 }
 
 impl KeyTable {
     #[inline]
-    pub(super) fn get(&self, short: ShortId) -> Option<&Row> {
+    pub(super) fn get(&self, short: ShortId) -> Option<&KeyRow> {
         read_count::add(1);
         self.row_at(self.search(short)?, short)
     }
 
     /// Stores the row of `short`. `write` gets the old row, and returns the new record's address.
     #[inline]
-    pub(super) fn put(&mut self, short: ShortId, write: impl FnOnce(Option<&Row>) -> Address) {
+    pub(super) fn put(&mut self, short: ShortId, write: impl FnOnce(Option<&KeyRow>) -> Address) {
         let place = self.search(short);
         let old = place.and_then(|place| self.row_at(place, short));
-        let (is_new, row) = (old.is_none(), Row::new(short, write(old)));
+        let (is_new, row) = (old.is_none(), KeyRow::new(short, write(old)));
         match place {
             Some(place) if is_new => self.insert(place, row),
             Some(place) => Arc::make_mut(&mut self.chunks[place.chunk].buckets)[place.bucket] = row,
@@ -128,7 +128,7 @@ impl KeyTable {
     }
 
     pub(super) fn remove(&mut self, short: ShortId) -> Option<Address> {
-        let place @ Place { chunk: at, bucket, .. } = self.search(short)?;
+        let place @ RowPlace { chunk: at, bucket, .. } = self.search(short)?;
         let address = self.row_at(place, short)?.address();
         let chunk = &mut self.chunks[at];
         Arc::make_mut(&mut chunk.buckets)[bucket].short = GAP;
@@ -156,7 +156,7 @@ impl KeyTable {
         &self,
         first: ShortId,
         last: ShortId,
-    ) -> impl Iterator<Item = &Row> + Clone {
+    ) -> impl Iterator<Item = &KeyRow> + Clone {
         let (chunk, bucket) =
             self.search(first).map_or((0, 0), |place| (place.chunk, place.bucket));
         let buckets = self.chunks[chunk..].iter().flat_map(|chunk| &*chunk.buckets).skip(bucket);
@@ -166,9 +166,9 @@ impl KeyTable {
 
     /// Finds the place of a short id. Returns `None` if the table is empty.
     #[inline]
-    fn search(&self, short: ShortId) -> Option<Place> {
+    fn search(&self, short: ShortId) -> Option<RowPlace> {
         let chunk = self.firsts.partition_point(|first| *first <= short).saturating_sub(1);
-        let Chunk { buckets, scale, .. } = self.chunks.get(chunk)?;
+        let KeyChunk { buckets, scale, .. } = self.chunks.get(chunk)?;
         let guess = guess(short.saturating_sub(self.firsts[chunk]), *scale).min(buckets.len() - 1);
         let mut bucket = guess;
         while bucket > 0 && (buckets[bucket].short > short || buckets[bucket].is_gap()) {
@@ -177,15 +177,15 @@ impl KeyTable {
         while buckets.get(bucket).is_some_and(|row| row.short < short || row.is_gap()) {
             bucket += 1;
         }
-        Some(Place { chunk, guess, bucket })
+        Some(RowPlace { chunk, guess, bucket })
     }
 
     #[inline]
-    fn row_at(&self, place: Place, short: ShortId) -> Option<&Row> {
+    fn row_at(&self, place: RowPlace, short: ShortId) -> Option<&KeyRow> {
         self.chunks[place.chunk].buckets.get(place.bucket).filter(|row| row.short == short)
     }
 
-    fn insert(&mut self, Place { chunk: at, guess, bucket: next }: Place, row: Row) {
+    fn insert(&mut self, RowPlace { chunk: at, guess, bucket: next }: RowPlace, row: KeyRow) {
         let chunk = &mut self.chunks[at];
         if (chunk.len + 1) * 100 > chunk.buckets.len() * MAX_LOAD {
             return self.rebuild(at..at + 1, Some(row));
@@ -193,9 +193,9 @@ impl KeyTable {
         chunk.len += 1;
         let buckets = Arc::make_mut(&mut chunk.buckets);
         // The rows between `next` and the nearest gap move by one bucket.
-        let up = buckets[next..].iter().position(Row::is_gap);
+        let up = buckets[next..].iter().position(KeyRow::is_gap);
         let mut below = buckets[..next].iter().rev().take(up.map_or(next, |up| up + 1));
-        let bucket = match (below.position(Row::is_gap), up) {
+        let bucket = match (below.position(KeyRow::is_gap), up) {
             (Some(0), _) => {
                 let gaps = buckets[guess.min(next - 1)..next].iter().rev();
                 next - gaps.take_while(|row| row.is_gap()).count()
@@ -213,7 +213,7 @@ impl KeyTable {
     }
 
     /// Replaces some chunks by new ones with the same rows, and `added`.
-    fn rebuild(&mut self, range: Range<usize>, added: Option<Row>) {
+    fn rebuild(&mut self, range: Range<usize>, added: Option<KeyRow>) {
         let old = &self.chunks[range.clone()];
         let mut rows = Vec::with_capacity(1 + old.iter().map(|chunk| chunk.len).sum::<usize>());
         old.iter().for_each(|chunk| rows.extend(chunk.rows().cloned()));
@@ -223,7 +223,7 @@ impl KeyTable {
         let count = rows.len().div_ceil(MAX_ROWS).max(1);
         let parts = rows.chunks(rows.len().div_ceil(count).max(1));
         self.firsts.splice(range.clone(), parts.clone().map(|part| part[0].short));
-        self.chunks.splice(range, parts.map(Chunk::new));
+        self.chunks.splice(range, parts.map(KeyChunk::new));
     }
 }
 

@@ -69,7 +69,7 @@ pub(crate) struct WatchedWrite {
 pub(super) struct Collision;
 
 #[derive(Debug, Default)]
-pub(crate) struct Counts {
+pub(crate) struct KeyCounts {
     /// The sets and deletes that this process has made.
     pub(crate) writes: u64,
     /// The sets and deletes that this process has made or received.
@@ -78,7 +78,7 @@ pub(crate) struct Counts {
 
 /// What the host needs to change the keys of a [`SharedView`], and a snapshot does not.
 #[derive(Debug, Default)]
-pub(crate) struct Index {
+pub(crate) struct KeyIndex {
     remembered: Remembered,
     stubs: Stubs,
     pub(super) own_span: OwnSpan,
@@ -87,14 +87,14 @@ pub(crate) struct Index {
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     newest_missed: u64,
     pub(super) losses: Losses,
-    pub(super) counts: Counts,
+    pub(super) counts: KeyCounts,
     pub(super) events: Events<WatchedWrite>,
 }
 
-impl Index {
+impl KeyIndex {
     /// `max` is the number of deleted keys that hosts gossip, and of keys with a TTL.
     pub(super) fn new(max: usize) -> Self {
-        Index { remembered: Remembered::new(max), ..Index::default() }
+        KeyIndex { remembered: Remembered::new(max), ..KeyIndex::default() }
     }
 
     pub(super) const fn remembered(&self) -> &Remembered {
@@ -110,7 +110,7 @@ impl Index {
 /// Changes the shared keys. It checks no rule about which write wins.
 pub(crate) struct Keys<'a> {
     view: &'a mut SharedView,
-    pub(super) index: &'a mut Index,
+    pub(super) index: &'a mut KeyIndex,
     pub(super) own: OwnId<'a>,
     ground: Ground<'a>,
 }
@@ -118,7 +118,7 @@ pub(crate) struct Keys<'a> {
 impl<'a> Keys<'a> {
     pub(super) const fn new(
         view: &'a mut SharedView,
-        index: &'a mut Index,
+        index: &'a mut KeyIndex,
         own: OwnId<'a>,
         ground: Ground<'a>,
     ) -> Self {

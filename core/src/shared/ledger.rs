@@ -15,7 +15,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::shared::spans::Spans;
-use crate::wire::ledger::{Objection, Outline, Span};
+use crate::wire::ledger::{LedgerObjection, Outline, Span};
 use crate::wire::shared::HASH_BITS;
 use crate::wire::short::ShortId;
 
@@ -42,7 +42,7 @@ pub(crate) struct Ledger {
     /// has contained a ledger.
     pub(crate) heard: Option<Outline>,
     /// The objections to send, each with its peer.
-    objections: Arc<Vec<(ShortId, Objection)>>,
+    objections: Arc<Vec<(ShortId, LedgerObjection)>>,
 }
 
 impl Ledger {
@@ -114,20 +114,20 @@ impl Ledger {
         writer: ShortId,
         version: u64,
         is_ahead: impl Fn(u64) -> bool,
-    ) -> Option<Objection> {
+    ) -> Option<LedgerObjection> {
         // Name the writer's span if there is one. With it, the writer can notice that an earlier
         // process with its id has made the span, and that the value is not dead.
         if let Some(span) = self.of_writer(writer, version)
             && !is_ahead(span.to)
         {
-            return Some(Objection { key, version, span: (span.from, span.to) });
+            return Some(LedgerObjection { key, version, span: (span.from, span.to) });
         }
         let span = self.spans.of_key(key)?;
         let is_dead = version <= span.to && !is_ahead(span.to);
-        is_dead.then_some(Objection { key, version, span: (version, version) })
+        is_dead.then_some(LedgerObjection { key, version, span: (version, version) })
     }
 
-    pub(crate) fn object(&mut self, peer: ShortId, objection: Objection) {
+    pub(crate) fn object(&mut self, peer: ShortId, objection: LedgerObjection) {
         let objections = Arc::make_mut(&mut self.objections);
         if objections.len() == MAX_OBJECTIONS {
             objections.drain(..MAX_OBJECTIONS / 2);
@@ -140,11 +140,11 @@ impl Ledger {
         self.objections.last().is_some_and(|(to, _)| *to == peer)
     }
 
-    pub(crate) fn objections_for(&self, peer: ShortId) -> Vec<Objection> {
+    pub(crate) fn objections_for(&self, peer: ShortId) -> Vec<LedgerObjection> {
         self.objections.iter().filter(|(to, _)| *to == peer).map(|(_, one)| *one).collect()
     }
 
-    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<Objection> {
+    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<LedgerObjection> {
         let taken = self.objections_for(peer);
         if !taken.is_empty() {
             Arc::make_mut(&mut self.objections).retain(|(to, _)| *to != peer);

@@ -12,7 +12,7 @@ use crate::shared::ledger::Ledger;
 use crate::shared::spans::may_have_overflowed;
 use crate::shared::view::SharedRef;
 use crate::wire::extensions::Extensions;
-use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, MIN_SPAN_LEN, Outline, Page, Span};
+use crate::wire::ledger::{LedgerPage, LedgerSection, MAX_LINE_LEN, MIN_SPAN_LEN, Outline, Span};
 use crate::wire::message::{Kind, Message};
 
 /// The size of the section `ledger`, unless the initiator has far fewer spans than the responder.
@@ -55,7 +55,7 @@ pub(crate) fn for_answer<'a>(
         // The peer needs the highest forgotten version, to warn that it may revive deleted keys.
         // Send that in an empty page. The wrong nonce keeps the peer from taking the page.
         let nonce = !syn.sender.nonce;
-        out.page = Some(Page { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
+        out.page = Some(LedgerPage { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
     }
     Some((out, max_len))
 }
@@ -63,7 +63,7 @@ pub(crate) fn for_answer<'a>(
 /// Returns the section with only the newest span of this process.
 pub(super) fn of_own_span(map: SharedRef<'_>) -> Option<Section> {
     let ledger = &map.view.ledger;
-    let page = Page { forgotten: ledger.forgotten, nonce: 0, spans: [ledger.own?].into() };
+    let page = LedgerPage { forgotten: ledger.forgotten, nonce: 0, spans: [ledger.own?].into() };
     Some((LedgerSection { outline: ledger.spans.outline(), page: Some(page) }, PAGE_LEN))
 }
 
@@ -81,7 +81,7 @@ fn section(
         let start = seed.checked_rem(count).unwrap_or(0) as usize;
         let count = (count as usize).min(max_len / MIN_SPAN_LEN);
         let spans = ledger.spans.since(0).cycle().skip(start).take(count).collect();
-        Page { forgotten: ledger.forgotten, nonce, spans }
+        LedgerPage { forgotten: ledger.forgotten, nonce, spans }
     });
     (LedgerSection { outline, page }, max_len)
 }

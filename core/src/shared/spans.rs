@@ -22,15 +22,15 @@ pub(super) const fn may_have_overflowed(outline: Outline) -> bool {
 
 /// The place of a span in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Place {
+enum SpanPlace {
     Writer { writer: ShortId, from: u64 },
     Key(ShortId),
 }
 
-const fn place(span: &Span) -> Place {
+const fn place(span: &Span) -> SpanPlace {
     match span.key {
-        0 => Place::Writer { writer: span.writer, from: span.from },
-        key => Place::Key(key),
+        0 => SpanPlace::Writer { writer: span.writer, from: span.from },
+        key => SpanPlace::Key(key),
     }
 }
 
@@ -44,7 +44,7 @@ fn hash(span: &Span) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Spans {
     /// Each span has the value of `changes` after its last change.
-    all: BTreeMap<Place, (Span, u64)>,
+    all: BTreeMap<SpanPlace, (Span, u64)>,
     checksum: u64,
     pub(crate) changes: u64,
     /// The value of `changes` at the last [`trim`](Spans::trim).
@@ -64,7 +64,8 @@ impl Spans {
 
     /// The last span of `writer` that starts at or before `version`.
     pub(crate) fn last_of(&self, writer: ShortId, version: u64) -> Option<Span> {
-        let places = Place::Writer { writer, from: 0 }..=Place::Writer { writer, from: version };
+        let places =
+            SpanPlace::Writer { writer, from: 0 }..=SpanPlace::Writer { writer, from: version };
         self.all.range(places).next_back().map(|(_, held)| held.0)
     }
 
@@ -74,7 +75,7 @@ impl Spans {
     }
 
     pub(crate) fn of_key(&self, key: ShortId) -> Option<Span> {
-        self.all.get(&Place::Key(key)).map(|held| held.0)
+        self.all.get(&SpanPlace::Key(key)).map(|held| held.0)
     }
 
     fn is_within_writer(&self, span: &Span) -> bool {

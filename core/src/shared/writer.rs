@@ -17,7 +17,7 @@ use crate::shared::stamp::{stamp, version_at};
 use crate::shared::view::{SharedRef, SharedView};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::Op;
-use crate::wire::ledger::{Objection, Span};
+use crate::wire::ledger::{LedgerObjection, Span};
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -306,7 +306,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     }
 
     /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
-    pub(super) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
+    pub(super) fn accept_objection(
+        &mut self,
+        LedgerObjection { key, version, span }: LedgerObjection,
+    ) {
         let Some(copy) = self.keys.get(key) else { return };
         let Some(write) = copy.write() else { return };
         if copy.gossiped_version() != version || !write.is_permanent() {

@@ -13,7 +13,7 @@ use crate::ground::env::Env;
 use crate::ground::fragments::PartialUpdate;
 use crate::ground::membership::MemberState;
 use crate::maps::copies::Copies;
-use crate::maps::copy::{Replica, Settings};
+use crate::maps::copy::{CopySettings, Replica};
 use crate::maps::log::subject::Update;
 use crate::maps::participant::Participant;
 use crate::maps::senders::Moment;
@@ -175,8 +175,8 @@ impl View {
         self.copies.get(&self.env, id)
     }
 
-    pub(crate) fn settings(&self) -> Settings<'_> {
-        Settings { config: &self.env.config, hasher: &self.copies.hasher }
+    pub(crate) fn settings(&self) -> CopySettings<'_> {
+        CopySettings { config: &self.env.config, hasher: &self.copies.hasher }
     }
 
     /// Sets the hash of a new host's cluster name. Files store only this hash, not the name.

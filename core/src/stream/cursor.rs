@@ -47,7 +47,7 @@ impl Mark {
 }
 
 #[derive(Debug)]
-pub(crate) struct Cursor {
+pub(crate) struct PushCursor {
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
     /// What the peer was sent of the changes after that mark.
@@ -72,9 +72,9 @@ pub(crate) struct Cursor {
     pub(super) own_from: Option<u64>,
 }
 
-impl Cursor {
+impl PushCursor {
     pub(super) fn new(data: &Data) -> Self {
-        Cursor {
+        PushCursor {
             sent: None,
             sent_copies: SentCopies::default(),
             large_copies: VecDeque::new(),

@@ -7,7 +7,7 @@ use crate::data::Data;
 use crate::data::outbox::Source;
 use crate::error::{Error, HostError};
 use crate::host::steps::Answer;
-use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
+use crate::round::terms::{OUT_OF_TURN, PushMode, StreamTerms};
 use crate::seal::SEALED;
 use crate::stream::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::stream::pusher::Pusher;
@@ -86,7 +86,7 @@ impl Endpoint {
         let mut terms =
             StreamTerms { expected, message_bytes: self.message_bytes(), ..self.session };
         if let Some(pusher) = &self.pusher {
-            terms.pushes = if pusher.is_agreed() { Pushes::Agreed } else { Pushes::Offered };
+            terms.pushes = if pusher.is_agreed() { PushMode::Agreed } else { PushMode::Offered };
             terms.offer = pusher.offer;
             terms.perishable_bytes = pusher.backlog_bytes;
         }
@@ -208,7 +208,7 @@ impl Endpoint {
         // never reads could make the outbound queue grow without bound.
         let expected = if self.has_answered() { self.expected } else { None };
         let terms = self.terms(expected);
-        if expected.is_none() && terms.pushes != Pushes::Agreed {
+        if expected.is_none() && terms.pushes != PushMode::Agreed {
             return Err(OUT_OF_TURN.into());
         }
         let answer = respond(frame, terms)?;

@@ -8,7 +8,7 @@ use crate::data::outbox::Source;
 use crate::host::Host;
 use crate::host::steps::Applied;
 use crate::round::context::Context;
-use crate::round::terms::{Pushes, StreamTerms, Terms};
+use crate::round::terms::{PushMode, StreamTerms, Terms};
 use crate::stream::cursor::LARGEST_UPDATE;
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
@@ -18,7 +18,7 @@ use crate::wire::short::ShortId;
 const MAX_REPEATED_BYTES: usize = 64 << 10;
 
 const TERMS: StreamTerms = StreamTerms {
-    pushes: Pushes::Agreed,
+    pushes: PushMode::Agreed,
     message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
     ..StreamTerms::NONE
 };

@@ -1,7 +1,7 @@
 //! The pushes of one end of a stream.
 //!
 //! A *push* is a message that delivers changes at once, outside of a round of gossip. The
-//! [`Cursor`] chooses these changes. This module adds the pings, the control messages, and the
+//! [`PushCursor`] chooses these changes. This module adds the pings, the control messages, and the
 //! requests for rounds.
 
 use alloc::vec::Vec;
@@ -13,7 +13,7 @@ use crate::data::outbox::Source;
 use crate::round::describe::put_acked;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::state::view::View;
-use crate::stream::cursor::Cursor;
+use crate::stream::cursor::PushCursor;
 use crate::wire::ages::Ages;
 use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::wire::extensions::Extensions;
@@ -40,7 +40,7 @@ pub struct Pusher {
     pub(crate) offer: Features,
     /// The features that both ends have announced.
     agreed: Features,
-    pub(crate) cursor: Cursor,
+    pub(crate) cursor: PushCursor,
     /// Whether the peer's last message of a round was *sealed*: encrypted with a cluster secret.
     pub(crate) is_peer_sealing: bool,
     /// The round that is needed, because a push has failed or may be lost, in either direction.
@@ -74,7 +74,7 @@ impl Pusher {
         Pusher {
             offer: Features { accepts_pushes: true, ..Features::default() },
             agreed: Features::default(),
-            cursor: Cursor::new(data),
+            cursor: PushCursor::new(data),
             is_peer_sealing: true,
             needed_round: None,
             must_ping: false,

@@ -5,13 +5,13 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::totals::record::{Clear, Fact, Name, Reach, Record, RecordId, weight};
+use crate::totals::record::{Clear, Fact, Name, Reach, RecordId, TotalRecord, weight};
 use crate::totals::records::Records;
 
 #[derive(Debug, Default)]
 pub(super) struct Clears {
-    names: BTreeMap<Arc<[u8]>, Arc<Record>>,
-    prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
+    names: BTreeMap<Arc<[u8]>, Arc<TotalRecord>>,
+    prefixes: BTreeMap<Arc<[u8]>, Arc<TotalRecord>>,
     /// The lengths of the keys in `prefixes`, and perhaps of removed keys. A lookup tries no other.
     lens: BTreeSet<usize>,
     weight: usize,
@@ -26,7 +26,7 @@ impl Clears {
     }
 
     /// Returns the clear with the latest `before` that applies to a total. A prefix wins a tie.
-    pub(super) fn strongest(&self, name: &[u8]) -> Option<(&Arc<Record>, Clear)> {
+    pub(super) fn strongest(&self, name: &[u8]) -> Option<(&Arc<TotalRecord>, Clear)> {
         let prefixes = self.lens.iter().filter_map(|len| self.prefixes.get(name.get(..*len)?));
         let all = self.names.get(name).into_iter().chain(prefixes);
         all.filter_map(|it| Some((it, it.clear()?))).max_by_key(|(_, clear)| clear.before)
@@ -49,7 +49,7 @@ impl Clears {
         new: Clear,
         records: &mut Records,
         replaced: &mut Vec<RecordId>,
-    ) -> &Arc<Record> {
+    ) -> &Arc<TotalRecord> {
         let old = self.get(name.whole, new.reach);
         let Clear { before, keep_ms, .. } = old.unwrap_or(new);
         let new =
@@ -74,7 +74,10 @@ impl Clears {
     }
 
     /// The clears of the single names that start with a prefix.
-    pub(super) fn below<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = &'a Arc<Record>> {
+    pub(super) fn below<'a>(
+        &'a self,
+        prefix: &'a [u8],
+    ) -> impl Iterator<Item = &'a Arc<TotalRecord>> {
         self.names.values().filter(|it| it.whole.starts_with(prefix))
     }
 

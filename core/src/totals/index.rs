@@ -14,7 +14,7 @@ use hashbrown::HashTable;
 
 use crate::maps::log::index::KeyHasher;
 use crate::totals::clears::Clears;
-use crate::totals::record::{Clear, Fact, Name, Reach, Record, RecordId, weight};
+use crate::totals::record::{Clear, Fact, Name, Reach, RecordId, TotalRecord, weight};
 use crate::totals::records::Records;
 use crate::totals::share::Share;
 use crate::totals::total::Total;
@@ -23,7 +23,7 @@ use crate::totals::total::Total;
 const RECHECK_MS: u64 = 10_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Index {
+pub(super) struct TotalsIndex {
     totals: HashTable<Total>,
     hasher: KeyHasher,
     clears: Clears,
@@ -33,16 +33,16 @@ pub(super) struct Index {
     /// The number of totals that had ended at the last review, and are still kept.
     ended: usize,
     ended_weight: usize,
-    /// The time from which [`review`](Index::review) has work to do.
+    /// The time from which [`review`](TotalsIndex::review) has work to do.
     due_ms: u64,
     /// Spare memory for a merge.
     line: Vec<Share>,
     replaced: Vec<RecordId>,
 }
 
-impl Index {
+impl TotalsIndex {
     pub(super) fn new(hasher: KeyHasher) -> Self {
-        Index { hasher, due_ms: u64::MAX, ..Index::default() }
+        TotalsIndex { hasher, due_ms: u64::MAX, ..TotalsIndex::default() }
     }
 
     /// The number of totals, without those that had ended at the last tick.
@@ -139,7 +139,7 @@ impl Index {
 
     /// Returns a known clear that makes a fact needless, and a version of that clear which lasts as
     /// long as the fact.
-    fn clear_of(&self, name: Name<'_>, fact: Fact) -> Option<(Arc<Record>, Clear)> {
+    fn clear_of(&self, name: Name<'_>, fact: Fact) -> Option<(Arc<TotalRecord>, Clear)> {
         let (record, clear) = self.clears.strongest(name.whole)?;
         let keep_ms = match fact {
             Fact::Share(share) if share.window.stamp < clear.before => share.keep_ms,

@@ -7,7 +7,7 @@ use alloc::format;
 use alloc::vec::Vec;
 
 use crate::data::Data;
-use crate::totals::record::{Clear, Fact, Name, Reach, Record};
+use crate::totals::record::{Clear, Fact, Name, Reach, TotalRecord};
 use crate::totals::share::{Adds, Base, Share, Window};
 use crate::totals::text::{self, Words};
 use crate::wire::entry::Op;
@@ -50,7 +50,7 @@ fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
 }
 
 /// Returns the key and the value that clear a share of this format.
-pub(super) fn cleared(record: &Record) -> Option<(Vec<u8>, Vec<u8>)> {
+pub(super) fn cleared(record: &TotalRecord) -> Option<(Vec<u8>, Vec<u8>)> {
     let Share { slot, window, own: Adds { count, amount }, keep_ms, .. } =
         record.share().filter(|share| share.turn == 0)?;
     let (len, start_ms) = (record.prefix_len, window.start_ms);

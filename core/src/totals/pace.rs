@@ -23,13 +23,13 @@ const BUSY_MS: u64 = 300_000;
 
 /// The schedule of the upkeep. Its times count the host's running time, `elapsed_ms`.
 #[derive(Debug, Default)]
-pub(super) struct Pace {
+pub(super) struct UpkeepPace {
     next_upkeep_ms: u64,
     quiet_from_ms: u64,
     last_repair_ms: u64,
 }
 
-impl Pace {
+impl UpkeepPace {
     pub(super) const fn on_arrival(&mut self, view: &View) {
         self.quiet_from_ms = view.env.elapsed_ms + QUIET_MS;
     }

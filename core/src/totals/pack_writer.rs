@@ -13,9 +13,9 @@ use crate::config::Limits;
 use crate::data::Data;
 use crate::error::Error;
 use crate::shared::writer::Precedence;
-use crate::totals::index::Index;
+use crate::totals::index::TotalsIndex;
 use crate::totals::packs::{PLACE_BITS, Pack, Packs};
-use crate::totals::record::{Fact, Record, RecordId};
+use crate::totals::record::{Fact, RecordId, TotalRecord};
 use crate::totals::text;
 use crate::wire::bounds::MAX_VERSION;
 
@@ -33,12 +33,12 @@ pub(super) fn max_pack_len(limits: &Limits) -> usize {
 
 /// The value of a pack that is yet to be written.
 #[derive(Default)]
-pub(super) struct Draft {
+pub(super) struct PackDraft {
     value: Vec<u8>,
     expiry_ms: u64,
 }
 
-impl Draft {
+impl PackDraft {
     /// Appends a record. `name` is the total's name without the prefix that is in the pack's key.
     pub(super) fn add(&mut self, name: &[u8], fact: &Fact) {
         text::put(&mut self.value, name, fact);
@@ -66,7 +66,7 @@ impl Draft {
 
 /// Writes the packs whose keys have this prefix and slot.
 pub(super) struct PackWriter<'a> {
-    pub(super) index: &'a mut Index,
+    pub(super) index: &'a mut TotalsIndex,
     pub(super) packs: &'a mut Packs,
     pub(super) data: &'a mut Data,
     pub(super) prefix: &'a [u8],
@@ -89,13 +89,13 @@ impl PackWriter<'_> {
         } else {
             self.make_room()
         };
-        let mut draft = Draft::default();
+        let mut draft = PackDraft::default();
         draft.add(&whole[self.prefix.len()..], fact);
         self.write(number, &draft, Precedence::Now)
     }
 
     /// Writes records that the index has.
-    pub(super) fn put_all(&mut self, records: Vec<Arc<Record>>) -> Result<(), Error> {
+    pub(super) fn put_all(&mut self, records: Vec<Arc<TotalRecord>>) -> Result<(), Error> {
         self.make_room();
         self.pack(records)
     }
@@ -104,7 +104,7 @@ impl PackWriter<'_> {
     pub(super) fn write(
         &mut self,
         number: u64,
-        draft: &Draft,
+        draft: &PackDraft,
         precedence: Precedence,
     ) -> Result<(), Error> {
         let key = text::key(self.prefix, number);
@@ -198,7 +198,7 @@ impl PackWriter<'_> {
         }
     }
 
-    fn pack(&mut self, records: Vec<Arc<Record>>) -> Result<(), Error> {
+    fn pack(&mut self, records: Vec<Arc<TotalRecord>>) -> Result<(), Error> {
         self.drafts(records).iter().try_for_each(|draft| {
             let number = self.survey().0;
             self.write(number, draft, Precedence::Now)
@@ -206,15 +206,15 @@ impl PackWriter<'_> {
     }
 
     /// Divides records among as few packs as possible.
-    pub(super) fn drafts(&self, mut records: Vec<Arc<Record>>) -> Vec<Draft> {
+    pub(super) fn drafts(&self, mut records: Vec<Arc<TotalRecord>>) -> Vec<PackDraft> {
         // Records with similar expiry times go together, so that most packs simply expire.
         records.sort_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
-        let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());
+        let (mut drafts, max_len) = (Vec::<PackDraft>::new(), 2 * self.half());
         for record in records {
             let name = &record.whole[self.prefix.len()..];
             if !drafts.last_mut().is_some_and(|it| it.add_within(max_len, name, &record.fact)) {
-                let mut draft = Draft::default();
+                let mut draft = PackDraft::default();
                 draft.add(name, &record.fact);
                 drafts.push(draft);
             }

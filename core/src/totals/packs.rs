@@ -9,9 +9,9 @@ use core::hash::BuildHasher as _;
 
 use crate::shared::key::Withheld;
 use crate::state::view::View;
-use crate::totals::index::Index;
+use crate::totals::index::TotalsIndex;
 use crate::totals::pace::IDLE_MS;
-use crate::totals::record::{Fact, Name, Record, RecordId};
+use crate::totals::record::{Fact, Name, RecordId, TotalRecord};
 use crate::totals::records::Records;
 use crate::totals::{legacy, text};
 
@@ -87,7 +87,7 @@ impl Pack {
     }
 
     /// The records of this pack that are still needed.
-    pub(super) fn needed(&self, records: &Records) -> impl Iterator<Item = Arc<Record>> {
+    pub(super) fn needed(&self, records: &Records) -> impl Iterator<Item = Arc<TotalRecord>> {
         self.ids.iter().filter_map(|id| records.get(*id)).cloned()
     }
 
@@ -146,7 +146,7 @@ impl Packs {
     /// `None` if the write is known, or if neither of the two is a pack.
     pub(super) fn read(
         &mut self,
-        index: &mut Index,
+        index: &mut TotalsIndex,
         view: &View,
         (key, value): (&[u8], &[u8]),
         version: Option<u64>,
@@ -199,7 +199,7 @@ impl Packs {
 
     /// Forgets the packs that have expired with all their records, and those that the host no
     /// longer gossips because it has too many keys with a TTL.
-    pub(super) fn drop_gone(&mut self, index: &mut Index, view: &View) {
+    pub(super) fn drop_gone(&mut self, index: &mut TotalsIndex, view: &View) {
         let now_ms = view.shared().now_ms();
         self.prefixes.retain(|prefix, packs| {
             packs.retain(|number, pack| {
@@ -221,7 +221,7 @@ impl Packs {
     }
 
     /// Reads all packs again.
-    pub(super) fn read_all(&mut self, index: &mut Index, view: &View) {
+    pub(super) fn read_all(&mut self, index: &mut TotalsIndex, view: &View) {
         let old = core::mem::take(&mut self.prefixes);
         for (_, held) in view.shared().keys().filter(|(_, it)| text::has_suffix(it.key)) {
             if let Some(value) = held.write().and_then(|write| write.value) {

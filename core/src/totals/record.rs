@@ -63,14 +63,14 @@ impl Fact {
 pub(super) type RecordId = u64;
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Record {
+pub(super) struct TotalRecord {
     pub(super) whole: Arc<[u8]>,
     pub(super) prefix_len: usize,
     pub(super) fact: Fact,
     pub(super) id: RecordId,
 }
 
-impl Record {
+impl TotalRecord {
     pub(super) fn name(&self) -> Name<'_> {
         Name { whole: &self.whole, prefix_len: self.prefix_len }
     }

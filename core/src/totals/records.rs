@@ -11,11 +11,11 @@ use core::mem;
 
 use hashbrown::HashTable;
 
-use crate::totals::record::{Fact, Record, RecordId};
+use crate::totals::record::{Fact, RecordId, TotalRecord};
 
 #[derive(Debug)]
-struct Entry {
-    record: Arc<Record>,
+struct RecordEntry {
+    record: Arc<TotalRecord>,
     /// The number of packs on which the host relies for this record.
     packs: u32,
     /// Whether an orphan has replaced the record.
@@ -24,7 +24,7 @@ struct Entry {
 
 #[derive(Debug, Default)]
 pub(super) struct Records {
-    entries: HashTable<Entry>,
+    entries: HashTable<RecordEntry>,
     last_id: RecordId,
     /// Each orphan, with the value that `searches` had when it became one.
     orphans: BTreeMap<RecordId, u64>,
@@ -42,11 +42,11 @@ impl Records {
         whole: Arc<[u8]>,
         prefix_len: usize,
         fact: Fact,
-    ) -> Arc<Record> {
+    ) -> Arc<TotalRecord> {
         self.last_id += 1;
         let id = self.last_id;
-        let record = Arc::new(Record { whole, prefix_len, fact, id });
-        let entry = Entry { record: record.clone(), packs: 0, is_replaced: false };
+        let record = Arc::new(TotalRecord { whole, prefix_len, fact, id });
+        let entry = RecordEntry { record: record.clone(), packs: 0, is_replaced: false };
         self.entries.insert_unique(hash(id), entry, |it| hash(it.record.id));
         record
     }
@@ -85,7 +85,7 @@ impl Records {
     }
 
     /// Returns a record, if the host still needs it.
-    pub(super) fn get(&self, id: RecordId) -> Option<&Arc<Record>> {
+    pub(super) fn get(&self, id: RecordId) -> Option<&Arc<TotalRecord>> {
         self.entry(id).map(|entry| &entry.record)
     }
 
@@ -119,23 +119,23 @@ impl Records {
         is_orphan
     }
 
-    pub(super) fn orphans(&self) -> Vec<Arc<Record>> {
+    pub(super) fn orphans(&self) -> Vec<Arc<TotalRecord>> {
         self.orphans.keys().filter_map(|id| self.get(*id)).cloned().collect()
     }
 
     /// Returns the records that were orphans at the last call too.
-    pub(super) fn overdue_orphans(&mut self) -> Vec<Arc<Record>> {
+    pub(super) fn overdue_orphans(&mut self) -> Vec<Arc<TotalRecord>> {
         let overdue = self.orphans.iter().filter(|(_, since)| **since < self.searches);
         let overdue = overdue.filter_map(|(id, _)| self.get(*id)).cloned().collect();
         self.searches += 1;
         overdue
     }
 
-    fn entry(&self, id: RecordId) -> Option<&Entry> {
+    fn entry(&self, id: RecordId) -> Option<&RecordEntry> {
         self.entries.find(hash(id), |it| it.record.id == id)
     }
 
-    fn entry_mut(&mut self, id: RecordId) -> Option<&mut Entry> {
+    fn entry_mut(&mut self, id: RecordId) -> Option<&mut RecordEntry> {
         self.entries.find_mut(hash(id), |it| it.record.id == id)
     }
 }

@@ -74,13 +74,13 @@ pub(super) struct Share {
 
 /// The process that adds.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Writer {
+pub(super) struct Adder {
     pub(super) slot: u64,
     /// A random number of the process.
     pub(super) nonce: u64,
 }
 
-impl Writer {
+impl Adder {
     /// Whether `share` comes from this process.
     pub(super) const fn owns(self, share: &Share) -> bool {
         share.turn > 0 && (share.turn ^ self.nonce).trailing_zeros() >= TAG_BITS
@@ -223,7 +223,7 @@ mod tests {
     const WINDOW: Window = Window { end_ms: 100, stamp: 0, start_ms: 0 };
 
     fn successor(nonce: u64, known: &[Share], amount: i64) -> Share {
-        let share = Writer { slot: 1, nonce }.inherit(known, WINDOW, 0);
+        let share = Adder { slot: 1, nonce }.inherit(known, WINDOW, 0);
         share.and_then(|it| it.plus(amount)).expect("no overflow")
     }
 

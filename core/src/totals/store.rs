@@ -15,11 +15,11 @@ use crate::data::Data;
 use crate::error::Error;
 use crate::shared::writer::Precedence;
 use crate::state::view::View;
-use crate::totals::index::Index;
+use crate::totals::index::TotalsIndex;
 use crate::totals::pace::IDLE_MS;
-use crate::totals::pack_writer::{Draft, PackWriter, max_pack_len};
+use crate::totals::pack_writer::{PackDraft, PackWriter, max_pack_len};
 use crate::totals::packs::{KeyedPack, PLACE_BITS, Pack, Packs};
-use crate::totals::record::{Fact, GRACE_MS, Name, Record, RecordId};
+use crate::totals::record::{Fact, GRACE_MS, Name, RecordId, TotalRecord};
 use crate::totals::records::Records;
 use crate::totals::share::Share;
 use crate::totals::text::{self, SUFFIX_LEN};
@@ -36,20 +36,23 @@ const MAX_ABANDONED: usize = 1_024;
 const ABANDONED_MS: u64 = 60_000;
 
 /// The prefix and the number of a pack.
-type Place = (Box<[u8]>, u64);
+type PackPlace = (Box<[u8]>, u64);
 
 #[derive(Debug, Default)]
-pub(super) struct Store {
-    pub(super) index: Index,
+pub(super) struct TotalsStore {
+    pub(super) index: TotalsIndex,
     packs: Packs,
     prefixes: Vec<Box<[u8]>>,
     /// The slots into which this process has written its adds and clears.
     used_slots: BTreeSet<u64>,
 }
 
-impl Store {
+impl TotalsStore {
     pub(super) fn new(view: &View) -> Self {
-        Store { index: Index::new(view.copies.hasher.clone()), ..Store::default() }
+        TotalsStore {
+            index: TotalsIndex::new(view.copies.hasher.clone()),
+            ..TotalsStore::default()
+        }
     }
 
     /// Takes in a write of a shared key, as [`Packs::read`] does.
@@ -74,7 +77,7 @@ impl Store {
     }
 
     /// Returns those of these records that are still needed, and in no pack.
-    pub(super) fn unpacked(&self, ids: &[RecordId]) -> Vec<Arc<Record>> {
+    pub(super) fn unpacked(&self, ids: &[RecordId]) -> Vec<Arc<TotalRecord>> {
         let records = &self.index.records;
         let ids = ids.iter().filter(|id| records.pack_count(**id) == Some(0));
         ids.filter_map(|id| records.get(*id)).cloned().collect()
@@ -109,7 +112,7 @@ impl Store {
         let key_slot = number >> PLACE_BITS;
         let is_takeover = pack.is_some_and(|pack| is_takeover(pack, &self.index.records, &live));
         let verdict = judge(data, key, pack, is_takeover);
-        if verdict == Verdict::Safe {
+        if verdict == PackVerdict::Safe {
             let is_own = key_slot == slot || self.used_slots.contains(&key_slot);
             return if is_own { self.adopt_orphans_of(data, slot, &live) } else { Ok(()) };
         }
@@ -117,15 +120,15 @@ impl Store {
         let mut records = self.index.records.orphans();
         records.retain(|it| it.whole.starts_with(prefix));
         records.extend(dropped);
-        if verdict == Verdict::Expired {
+        if verdict == PackVerdict::Expired {
             records.retain(|it| now_ms < it.fact.expiry_ms());
         }
-        if records.is_empty() && verdict != Verdict::EndsEarly {
+        if records.is_empty() && verdict != PackVerdict::EndsEarly {
             return Ok(());
         }
         // The writer may lack the clear that has ended a record of its pack. It would restore that
         // record, so two hosts with different clears would undo each other's writes.
-        if verdict == Verdict::Foreign && pack.is_some_and(|it| it.needed_count() < it.count) {
+        if verdict == PackVerdict::Foreign && pack.is_some_and(|it| it.needed_count() < it.count) {
             return self.adopt(data, slot, records);
         }
         if let Some(pack) = pack {
@@ -150,7 +153,7 @@ impl Store {
         &mut self,
         data: &mut Data,
         slot: u64,
-        dropped: &[Arc<Record>],
+        dropped: &[Arc<TotalRecord>],
     ) -> Result<(), Error> {
         if dropped.is_empty() {
             return Ok(());
@@ -185,7 +188,7 @@ impl Store {
         let KeyedPack { prefix, number, pack } = self.packs.iter().find(|it| {
             name.whole.starts_with(it.prefix) && !it.pack.is_legacy && it.pack.has(ended)
         })?;
-        let (prefix, mut draft) = (&name.whole[..prefix.len()], Draft::default());
+        let (prefix, mut draft) = (&name.whole[..prefix.len()], PackDraft::default());
         for record in pack.needed(&self.index.records).filter(|it| it.id != ended) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
@@ -198,7 +201,7 @@ impl Store {
         &mut self,
         data: &mut Data,
         slot: u64,
-        mut records: Vec<Arc<Record>>,
+        mut records: Vec<Arc<TotalRecord>>,
     ) -> Result<(), Error> {
         let now_ms = data.state.shared().now_ms();
         records.retain(|it| now_ms < it.fact.expiry_ms());
@@ -236,7 +239,7 @@ impl Store {
         idle.iter_mut().for_each(|it| it.pack.prune(&self.index.records));
         // Small packs lose their duplicates first, so all hosts keep the same copy of a record.
         idle.sort_by_key(|it| (it.pack.needed_count(), it.pack.version, it.prefix, it.number));
-        let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
+        let (mut wasteful, mut abandoned) = (Vec::<PackPlace>::new(), Vec::<PackPlace>::new());
         for KeyedPack { prefix, number, pack } in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;
             if is_wasteful(pack, &self.index.records, now_ms) {
@@ -262,10 +265,10 @@ impl Store {
 
     /// Keeps only the records of a pack that no other one has. The process of its slot may have
     /// used the key again meanwhile, and that write must win.
-    fn rewrite(&mut self, data: &mut Data, (prefix, number): &Place) -> Result<(), Error> {
+    fn rewrite(&mut self, data: &mut Data, (prefix, number): &PackPlace) -> Result<(), Error> {
         let Some(pack) = self.packs.get(prefix, *number) else { return Ok(()) };
         pack.drop_duplicates(&mut self.index.records);
-        let mut draft = Draft::default();
+        let mut draft = PackDraft::default();
         for record in pack.needed(&self.index.records) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
@@ -290,7 +293,7 @@ impl Store {
 
 /// Whether the newest write of a pack's key may have lost records.
 #[derive(PartialEq)]
-enum Verdict {
+enum PackVerdict {
     /// The records that the write lacks have moved to other packs, or have expired.
     Safe,
     /// The write is foreign, so the records that it lacks may be in no other pack.
@@ -303,36 +306,36 @@ enum Verdict {
 
 /// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
 /// it has any.
-fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> Verdict {
+fn judge(data: &Data, key: &[u8], pack: Option<&Pack>, is_takeover: bool) -> PackVerdict {
     let Some(held) = data.state.shared_map.writes.newest(data.state.view.shared(), key) else {
-        return Verdict::Safe;
+        return PackVerdict::Safe;
     };
-    let Some(write) = held.write() else { return Verdict::Safe };
+    let Some(write) = held.write() else { return PackVerdict::Safe };
     // The host does not gossip this write, so it cannot replace the pack of any peer.
     if held.withheld.is_some() {
-        return Verdict::Safe;
+        return PackVerdict::Safe;
     }
     if write.is_stub() {
-        return Verdict::Expired;
+        return PackVerdict::Expired;
     }
     // If the versions differ, the newest write is yet to be parsed, and is judged then. A pack in
     // the legacy format has other expiry times, so the test below does not apply to it.
     if pack.is_some_and(|it| it.version != held.version || it.is_legacy) {
-        return Verdict::Safe;
+        return PackVerdict::Safe;
     }
     let usual_ms = pack.map_or(0, |it| it.last_expiry_ms).clamp(1, MAX_VERSION);
     if write.end_ms == usual_ms && !is_takeover {
-        Verdict::Safe
+        PackVerdict::Safe
     } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
-        Verdict::EndsEarly
+        PackVerdict::EndsEarly
     } else {
-        Verdict::Foreign
+        PackVerdict::Foreign
     }
 }
 
 /// Whether a pack has only the shares of one process, and has `dropped` records of another.
-fn is_takeover(pack: &Pack, records: &Records, dropped: &[Arc<Record>]) -> bool {
-    let process_of = |record: &Record| record.share().map(Share::process);
+fn is_takeover(pack: &Pack, records: &Records, dropped: &[Arc<TotalRecord>]) -> bool {
+    let process_of = |record: &TotalRecord| record.share().map(Share::process);
     let Some(process) = pack.needed(records).next().and_then(|first| process_of(&first)) else {
         return false;
     };

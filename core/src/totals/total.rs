@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use crate::totals::record::{Fact, GRACE_MS, Record, RecordId};
+use crate::totals::record::{Fact, GRACE_MS, RecordId, TotalRecord};
 use crate::totals::records::Records;
 use crate::totals::share::{self, Share, Window};
 
@@ -44,7 +44,7 @@ impl WindowSum {
 pub(super) struct Total {
     name: Arc<[u8]>,
     /// Sorted by their lines and turns.
-    shares: Vec<Arc<Record>>,
+    shares: Vec<Arc<TotalRecord>>,
     /// Sorted by their windows.
     sums: Vec<WindowSum>,
 }
@@ -58,7 +58,7 @@ impl Total {
         &self.name
     }
 
-    pub(super) fn shares(&self) -> &[Arc<Record>] {
+    pub(super) fn shares(&self) -> &[Arc<TotalRecord>] {
         &self.shares
     }
 
@@ -67,12 +67,12 @@ impl Total {
     }
 
     /// The shares of one slot in one window.
-    pub(super) fn line(&self, slot: u64, window: Window) -> &[Arc<Record>] {
+    pub(super) fn line(&self, slot: u64, window: Window) -> &[Arc<TotalRecord>] {
         &self.shares[self.find((slot, Some(window)))]
     }
 
     fn find(&self, line: (u64, Option<Window>)) -> Range<usize> {
-        let line_of = |it: &Record| it.share().map(Share::line);
+        let line_of = |it: &TotalRecord| it.share().map(Share::line);
         let start = self.shares.partition_point(|it| line_of(it) < Some(line));
         let len = self.shares[start..].iter().take_while(|it| line_of(it) == Some(line)).count();
         start..start + len
@@ -100,7 +100,7 @@ impl Total {
     /// Returns the shares that hosts must keep for longer, each with a copy with a later `keep_ms`.
     /// If hosts forgot the window that ends first, the windows concurrent with it would count
     /// again.
-    pub(super) fn prolonged(&self, now_ms: u64) -> Vec<(Arc<Record>, Share)> {
+    pub(super) fn prolonged(&self, now_ms: u64) -> Vec<(Arc<TotalRecord>, Share)> {
         // The first of each group of concurrent windows, and until when the others are kept.
         let mut firsts: Vec<(&WindowSum, u64)> = Vec::new();
         for sum in self.sums.iter().filter(|it| now_ms < it.expiry_ms()) {

@@ -22,17 +22,17 @@ pub(crate) const MAX_US: u64 = 1 << 60;
 
 /// The sequence number and send time of a message. Its *origin*, the sending process, assigns them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Stamp {
+pub(crate) struct MessageStamp {
     pub(crate) generation: u64,
     pub(crate) number: u64,
     /// The time by the sender's clock.
     pub(crate) sent_us: u64,
 }
 
-impl Stamp {
+impl MessageStamp {
     pub(crate) fn read(it: &mut Reader<'_>) -> Result<Self, Error> {
         let (generation, number) = (it.varint()?, it.varint()?);
-        Ok(Stamp { generation, number, sent_us: it.varint()?.min(MAX_US) })
+        Ok(MessageStamp { generation, number, sent_us: it.varint()?.min(MAX_US) })
     }
 
     pub(crate) fn put(self, out: &mut Vec<u8>) {
@@ -51,16 +51,16 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    pub(crate) const fn age_us(&self, stamp: Stamp) -> u64 {
+    pub(crate) const fn age_us(&self, stamp: MessageStamp) -> u64 {
         self.now_us.saturating_sub(stamp.sent_us)
     }
 }
 
 /// The newest of the messages that a host does not pass on. It omits all earlier ones too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Omitted {
+pub(crate) struct OmittedMessages {
     pub(crate) origin: u64,
-    pub(crate) stamp: Stamp,
+    pub(crate) stamp: MessageStamp,
     pub(crate) version: u64,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Omitted {
 pub(crate) struct AgeLine {
     pub(crate) short: ShortId,
     pub(crate) clock: Reading,
-    pub(crate) omitted: Option<Omitted>,
+    pub(crate) omitted: Option<OmittedMessages>,
     /// The sender's id, if its map no longer exists. Empty if the line comes with a delta.
     pub(crate) gone: Vec<u8>,
 }
@@ -76,7 +76,7 @@ pub(crate) struct AgeLine {
 impl AgeLine {
     pub(crate) fn len(&self) -> usize {
         let len = |numbers: &[u64]| numbers.iter().copied().map(varint::len).sum::<usize>();
-        let omitted = self.omitted.map_or(0, |Omitted { stamp, version, .. }| {
+        let omitted = self.omitted.map_or(0, |OmittedMessages { stamp, version, .. }| {
             8 + len(&[stamp.generation, stamp.number, stamp.sent_us, version])
                 + varint::prefixed_len(self.gone.len())
         });
@@ -88,8 +88,8 @@ impl AgeLine {
         let clock = Reading { now_us, lag_ms: read_ms(it)?, steady_ms: read_ms(it)? };
         let mut line = AgeLine { short, clock, omitted: None, gone: Vec::new() };
         if it.byte()? > 0 {
-            let (origin, stamp) = (it.u64()?, Stamp::read(it)?);
-            line.omitted = Some(Omitted { origin, stamp, version: it.version()? });
+            let (origin, stamp) = (it.u64()?, MessageStamp::read(it)?);
+            line.omitted = Some(OmittedMessages { origin, stamp, version: it.version()? });
             line.gone.extend(it.slice()?.iter().take(MAX_ID_BYTES));
         }
         Ok(line)
@@ -100,7 +100,7 @@ impl AgeLine {
         out.extend(self.short.to_be_bytes());
         [now_us, lag_ms, steady_ms].iter().for_each(|it| varint::put(out, *it));
         out.push(self.omitted.is_some().into());
-        if let Some(Omitted { origin, stamp, version }) = self.omitted {
+        if let Some(OmittedMessages { origin, stamp, version }) = self.omitted {
             out.extend(origin.to_be_bytes());
             stamp.put(out);
             varint::put(out, version);

@@ -71,7 +71,7 @@ impl CallSection {
 
 /// How far a gossiper has got since its start. A message without the section says `Ready`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Stage {
+pub(crate) enum StartStage {
     /// It waits for its seeds. Earlier releases also say this in place of `Loading`.
     Starting,
     /// It waits for the state of a ready peer.
@@ -83,27 +83,27 @@ pub(crate) enum Stage {
     Ready,
 }
 
-impl Stage {
+impl StartStage {
     /// The size of the section, in bytes.
     pub(super) const fn len(self) -> usize {
-        if matches!(self, Stage::Ready) { 0 } else { 3 }
+        if matches!(self, StartStage::Ready) { 0 } else { 3 }
     }
 
     pub(super) fn read(mut body: Reader<'_>) -> Self {
         match body.byte() {
-            Ok(1) => Stage::Searched,
-            Ok(2) => Stage::Loading,
-            _ => Stage::Starting,
+            Ok(1) => StartStage::Searched,
+            Ok(2) => StartStage::Loading,
+            _ => StartStage::Starting,
         }
     }
 
     /// The body of the section. `Ready` has no section.
     pub(super) const fn byte(self) -> Option<u8> {
         match self {
-            Stage::Starting => Some(0),
-            Stage::Searched => Some(1),
-            Stage::Loading => Some(2),
-            Stage::Ready => None,
+            StartStage::Starting => Some(0),
+            StartStage::Searched => Some(1),
+            StartStage::Loading => Some(2),
+            StartStage::Ready => None,
         }
     }
 }

@@ -85,17 +85,17 @@ pub struct DigestLine {
 /// Encodes and decodes digest lines. Each line is encoded relative to the previous one, whose
 /// values this type stores.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct LineCodec {
+pub(crate) struct DigestCodec {
     first: ShortId,
     /// The distance from `first` to the previous line's short id, in units of `STEP`.
     steps: u64,
     generation: u64,
 }
 
-impl LineCodec {
+impl DigestCodec {
     /// Creates the codec for a digest that covers `range`.
     pub(crate) const fn start(range: Range) -> Self {
-        LineCodec { first: range.first, steps: 0, generation: 0 }
+        DigestCodec { first: range.first, steps: 0, generation: 0 }
     }
 
     /// Appends a line: the gap from the previous short id, the XOR with the previous generation,
@@ -134,7 +134,7 @@ impl<'a> Digest<'a> {
         let mut reader = Reader::new(body);
         let range = Range::read(&mut reader)?;
         let digest = Digest { range, lines: reader };
-        let (mut codec, mut is_first) = (LineCodec::start(range), true);
+        let (mut codec, mut is_first) = (DigestCodec::start(range), true);
         while !reader.is_empty() {
             let last = codec.steps;
             codec.read(&mut reader)?;
@@ -162,13 +162,13 @@ impl<'a> Digest<'a> {
     /// Returns the lines in ascending order from the start of the range, wrapping around after the
     /// highest short id.
     pub fn lines(&self) -> DigestLines<'a> {
-        DigestLines { codec: LineCodec::start(self.range), reader: self.lines }
+        DigestLines { codec: DigestCodec::start(self.range), reader: self.lines }
     }
 
     /// Appends the encoded digest to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         self.range.put(out);
-        let mut codec = LineCodec::start(self.range);
+        let mut codec = DigestCodec::start(self.range);
         self.lines().for_each(|line| codec.put(out, &line));
     }
 }
@@ -176,7 +176,7 @@ impl<'a> Digest<'a> {
 /// Iterator over the lines of a [`Digest`].
 #[derive(Clone, Debug)]
 pub struct DigestLines<'a> {
-    codec: LineCodec,
+    codec: DigestCodec,
     reader: Reader<'a>,
 }
 

@@ -5,7 +5,7 @@
 use alloc::vec::Vec;
 
 use super::reader::Reader;
-use super::varint::{self, Head};
+use super::varint::{self, HeaderBytes};
 use crate::error::Error;
 
 const SET: u8 = 1;
@@ -325,7 +325,7 @@ pub(super) fn put_set_head(out: &mut Vec<u8>, version: u64, key: &[u8], value_le
     let len = varint::prefixed_len(key.len()) + value_len;
     if version < 1 << 21 && len < 1 << 14 && key.len() < 1 << 7 {
         // Fast path for nearly all entries: the fields before the key fit into seven bytes.
-        let head = Head::default().varint(version).byte(SET).varint(len as u64);
+        let head = HeaderBytes::default().varint(version).byte(SET).varint(len as u64);
         head.byte(key.len() as u8).put(out);
     } else {
         put_head(out, version, SET, len);

@@ -7,9 +7,9 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
-use crate::wire::call::{CallSection, Stage};
+use crate::wire::call::{CallSection, StartStage};
 use crate::wire::doubts;
-use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
+use crate::wire::ledger::{LedgerObjection, LedgerSection, MAX_LINE_LEN, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
 use crate::wire::push::{Features, Push};
@@ -43,7 +43,7 @@ pub(crate) struct Extensions<'a> {
     pub(crate) receipt: Option<&'a Receipt>,
     /// The section `ledger`, which lists replaced shared values, and its maximum size in bytes.
     pub(crate) ledger: Option<(LedgerSection<Vec<Span>>, usize)>,
-    pub(crate) objections: Vec<Objection>,
+    pub(crate) objections: Vec<LedgerObjection>,
     pub(crate) doubts: Option<&'a [doubts::Line]>,
     /// The sender's place in the tree of forwarding nodes, and any invitation to its shared memory.
     pub(crate) notice: Option<&'a Notice>,
@@ -60,7 +60,7 @@ pub(crate) struct Extensions<'a> {
     /// The ages of the messages that programs send each other. The lines about the enclosed updates
     /// come first, and space is reserved for them.
     pub(crate) ages: Option<Ages>,
-    pub(crate) stage: Stage,
+    pub(crate) stage: StartStage,
     /// Like `unheard`, for the members that the sender has found to have failed.
     pub(crate) failed: Vec<ShortId>,
     /// Whether the sender is a gossiper that stays in the cluster, and accepts channels.
@@ -111,8 +111,10 @@ impl Extensions<'_> {
         LedgerSection::read(body(message, tag::LEDGER)?)
     }
 
-    pub(crate) fn objections(message: &Message<'_>) -> Option<impl Iterator<Item = Objection>> {
-        body(message, tag::OBJECTIONS).map(Objection::all)
+    pub(crate) fn objections(
+        message: &Message<'_>,
+    ) -> Option<impl Iterator<Item = LedgerObjection>> {
+        body(message, tag::OBJECTIONS).map(LedgerObjection::all)
     }
 
     pub(crate) fn doubts(message: &Message<'_>) -> Option<Vec<doubts::Line>> {
@@ -165,8 +167,8 @@ impl Extensions<'_> {
         body(message, tag::PART).is_some_and(|body| !body.is_empty())
     }
 
-    pub(crate) fn stage(message: &Message<'_>) -> Stage {
-        body(message, tag::STAGE).map_or(Stage::Ready, Stage::read)
+    pub(crate) fn stage(message: &Message<'_>) -> StartStage {
+        body(message, tag::STAGE).map_or(StartStage::Ready, StartStage::read)
     }
 
     pub(crate) fn failed(message: &Message<'_>) -> Option<Vec<ShortId>> {
@@ -256,7 +258,7 @@ impl Extensions<'_> {
         }
         if !self.objections.is_empty() {
             out.section(tag::OBJECTIONS, free(out), 1, |out, space| {
-                Objection::put_all(&self.objections, out, space);
+                LedgerObjection::put_all(&self.objections, out, space);
             });
         }
         put(out, tag::DOUBTS, self.doubts, doubts::put);

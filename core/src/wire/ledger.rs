@@ -10,7 +10,7 @@ use super::short::ShortId;
 use super::varint;
 use crate::error::Error;
 
-/// The maximum size of an encoded [`Span`] or [`Objection`], in bytes.
+/// The maximum size of an encoded [`Span`] or [`LedgerObjection`], in bytes.
 pub(crate) const MAX_LINE_LEN: usize = 35;
 
 /// The minimum size of an encoded [`Span`], in bytes.
@@ -60,7 +60,7 @@ pub(crate) struct Outline {
 
 /// A part of the sender's ledger.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Page<S> {
+pub(crate) struct LedgerPage<S> {
     /// The highest version of a shared key that some host has forgotten.
     pub(crate) forgotten: u64,
     /// In a round's first answer, identifies the one process that may add the spans to its ledger.
@@ -72,14 +72,14 @@ pub(crate) struct Page<S> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LedgerSection<S> {
     pub(crate) outline: Outline,
-    pub(crate) page: Option<Page<S>>,
+    pub(crate) page: Option<LedgerPage<S>>,
 }
 
 impl<'a> LedgerSection<Reader<'a>> {
     pub(super) fn read(mut body: Reader<'a>) -> Option<Self> {
         let outline = Outline { checksum: body.u64().ok()?, len: body.varint().ok()? };
         let head = body.version().ok().zip(body.u64().ok());
-        let page = head.map(|(forgotten, nonce)| Page { forgotten, nonce, spans: body });
+        let page = head.map(|(forgotten, nonce)| LedgerPage { forgotten, nonce, spans: body });
         Some(LedgerSection { outline, page })
     }
 }
@@ -93,7 +93,7 @@ impl LedgerSection<Vec<Span>> {
         let end = out.len() + space;
         out.extend_from_slice(&self.outline.checksum.to_be_bytes());
         varint::put(out, self.outline.len);
-        let Some(Page { forgotten, nonce, spans }) = &self.page else { return };
+        let Some(LedgerPage { forgotten, nonce, spans }) = &self.page else { return };
         varint::put(out, *forgotten);
         out.extend_from_slice(&nonce.to_be_bytes());
         for span in spans {
@@ -107,27 +107,27 @@ impl LedgerSection<Vec<Span>> {
 
 /// Says that a value of a shared key was replaced by a write that hosts have forgotten.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Objection {
+pub(crate) struct LedgerObjection {
     pub(crate) key: ShortId,
     pub(crate) version: u64,
     /// `from` and `to` of the span with key 0 that covers the value. If none, both are `version`.
     pub(crate) span: (u64, u64),
 }
 
-impl Objection {
+impl LedgerObjection {
     /// Decodes the section `objections`, up to the first invalid one.
-    pub(super) fn all(mut body: Reader<'_>) -> impl Iterator<Item = Objection> {
+    pub(super) fn all(mut body: Reader<'_>) -> impl Iterator<Item = LedgerObjection> {
         core::iter::from_fn(move || {
             let (key, version) = (body.u64().ok()?, body.version().ok()?);
             let from = version.checked_sub(body.version().ok()?)?;
-            Some(Objection { key, version, span: (from, version + body.version().ok()?) })
+            Some(LedgerObjection { key, version, span: (from, version + body.version().ok()?) })
         })
     }
 
     /// Appends as many objections as fit into `space` bytes.
-    pub(super) fn put_all(all: &[Objection], out: &mut Vec<u8>, space: usize) {
+    pub(super) fn put_all(all: &[LedgerObjection], out: &mut Vec<u8>, space: usize) {
         let end = out.len() + space;
-        for Objection { key, version, span } in all {
+        for LedgerObjection { key, version, span } in all {
             if out.len() + MAX_LINE_LEN > end {
                 break;
             }

@@ -327,7 +327,7 @@ fn written(put: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 }
 
 fn put_want(out: &mut Vec<u8>, want: Want<'_>) {
-    let mut codec = want::LineCodec::default();
+    let mut codec = want::WantCodec::default();
     want.lines().for_each(|line| codec.put(out, &line));
 }
 

@@ -55,7 +55,7 @@ impl Ack {
 
 /// One transmission of a *segment*: a numbered piece of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Data<'a> {
+pub(crate) struct DataPacket<'a> {
     /// Counts the transmissions. A repeated segment has a new serial.
     pub(crate) serial: u64,
     pub(crate) number: u64,
@@ -64,10 +64,10 @@ pub(crate) struct Data<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Body<'a> {
+pub(crate) enum PacketBody<'a> {
     Open(Offer),
     Accept(Offer),
-    Data(Data<'a>),
+    Data(DataPacket<'a>),
     Ack(Ack),
     Close,
 }
@@ -76,7 +76,7 @@ pub(crate) enum Body<'a> {
 pub(crate) struct Packet<'a> {
     /// The id of the receiving end. In an `Open`, a number that names the listener.
     pub(crate) to: u64,
-    pub(crate) body: Body<'a>,
+    pub(crate) body: PacketBody<'a>,
 }
 
 impl<'a> Packet<'a> {
@@ -96,11 +96,11 @@ impl<'a> Packet<'a> {
         let mut reader = Reader::new(checked.strip_prefix(&[PACKET]).ok_or(TRUNCATED)?);
         let to = reader.u64()?;
         let body = match reader.byte()? {
-            0 => Body::Open(read_offer(reader)?),
-            1 => Body::Accept(read_offer(reader)?),
-            2 => Body::Data(read_data(reader)?),
-            3 => Body::Ack(read_ack(reader)?),
-            4 => Body::Close,
+            0 => PacketBody::Open(read_offer(reader)?),
+            1 => PacketBody::Accept(read_offer(reader)?),
+            2 => PacketBody::Data(read_data(reader)?),
+            3 => PacketBody::Ack(read_ack(reader)?),
+            4 => PacketBody::Close,
             _ => return Err(Error::Malformed("the kind of a packet is unknown")),
         };
         Ok(Packet { to, body })
@@ -110,22 +110,22 @@ impl<'a> Packet<'a> {
         let mut out = vec![PACKET];
         out.extend(self.to.to_be_bytes());
         match self.body {
-            Body::Open(offer) => put_offer(&mut out, 0, offer),
-            Body::Accept(offer) => put_offer(&mut out, 1, offer),
-            Body::Data(Data { serial, number, bytes }) => {
+            PacketBody::Open(offer) => put_offer(&mut out, 0, offer),
+            PacketBody::Accept(offer) => put_offer(&mut out, 1, offer),
+            PacketBody::Data(DataPacket { serial, number, bytes }) => {
                 out.push(2);
                 varint::put(&mut out, serial);
                 varint::put(&mut out, number);
                 out.extend_from_slice(bytes);
             }
-            Body::Ack(Ack { serial, next, later }) => {
+            PacketBody::Ack(Ack { serial, next, later }) => {
                 out.push(3);
                 varint::put(&mut out, serial);
                 varint::put(&mut out, next);
                 let len = (u128::BITS - later.leading_zeros()).div_ceil(8) as usize;
                 out.extend_from_slice(&later.to_le_bytes()[..len]);
             }
-            Body::Close => out.push(4),
+            PacketBody::Close => out.push(4),
         }
         out.extend(crc32c(&out).to_le_bytes());
         out
@@ -143,8 +143,8 @@ fn read_offer(mut reader: Reader<'_>) -> Result<Offer, Error> {
     Ok(Offer { id: reader.u64()?, bytes_per_second: reader.varint()?, trip_ms: reader.varint()? })
 }
 
-fn read_data(mut reader: Reader<'_>) -> Result<Data<'_>, Error> {
-    Ok(Data { serial: reader.varint()?, number: reader.varint()?, bytes: reader.rest() })
+fn read_data(mut reader: Reader<'_>) -> Result<DataPacket<'_>, Error> {
+    Ok(DataPacket { serial: reader.varint()?, number: reader.varint()?, bytes: reader.rest() })
 }
 
 fn read_ack(mut reader: Reader<'_>) -> Result<Ack, Error> {

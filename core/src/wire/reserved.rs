@@ -3,7 +3,7 @@
 //! Readers do not see them, they have no history, and they do not count as keys. In a map that has
 //! the [`MARKER`], their values also remain after the map's owner has left the cluster.
 
-use crate::wire::ages::Stamp;
+use crate::wire::ages::MessageStamp;
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reader::Reader;
 
@@ -45,7 +45,7 @@ pub(crate) fn changes_message_key(entry: &Entry<'_>) -> bool {
 }
 
 /// Returns the sequence number and send time of the message that an entry writes.
-pub(crate) fn stamp_of(entry: &Entry<'_>) -> Option<Stamp> {
+pub(crate) fn stamp_of(entry: &Entry<'_>) -> Option<MessageStamp> {
     let (_, value) = set_by(entry).filter(|(key, _)| is_message_key(key))?;
-    Stamp::read(&mut Reader::new(value)).ok()
+    MessageStamp::read(&mut Reader::new(value)).ok()
 }

@@ -113,16 +113,16 @@ pub(crate) fn replace(out: &mut Vec<u8>, place: Range<usize>, value: u64) {
 /// A buffer for up to eight bytes of an entry's header. It fits in a register, so several small
 /// fields can be appended with one write.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Head {
+pub(crate) struct HeaderBytes {
     /// The buffered bytes, in little-endian order.
     bytes: u64,
     len: u32,
 }
 
-impl Head {
+impl HeaderBytes {
     #[inline]
     pub(crate) const fn byte(self, byte: u8) -> Self {
-        Head { bytes: self.bytes | (byte as u64) << (8 * self.len), len: self.len + 1 }
+        HeaderBytes { bytes: self.bytes | (byte as u64) << (8 * self.len), len: self.len + 1 }
     }
 
     /// Adds a varint. `value` must be below 2²¹, so that it uses at most three bytes.
@@ -135,7 +135,7 @@ impl Head {
             0x80..0x4000 => (0x80, 2),
             _ => (0x8080, 3),
         };
-        Head { bytes: self.bytes | (spread | more) << (8 * self.len), len: self.len + len }
+        HeaderBytes { bytes: self.bytes | (spread | more) << (8 * self.len), len: self.len + len }
     }
 
     #[inline]
@@ -204,7 +204,7 @@ mod tests {
         for first in [0, 1, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
             for second in [0, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
                 let (mut head, mut bytes) = (Vec::from([9]), Vec::from([9]));
-                Head::default().varint(first).byte(7).varint(second).put(&mut head);
+                HeaderBytes::default().varint(first).byte(7).varint(second).put(&mut head);
                 put(&mut bytes, first);
                 bytes.push(7);
                 put(&mut bytes, second);

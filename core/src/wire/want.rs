@@ -26,9 +26,9 @@ pub struct Want<'a> {
 /// Encodes and decodes want lines. Each short id is encoded relative to the previous one, which
 /// this type stores without its low zero bits.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct LineCodec(u64);
+pub(crate) struct WantCodec(u64);
 
-impl LineCodec {
+impl WantCodec {
     fn read(&mut self, reader: &mut Reader<'_>) -> Result<WantLine, Error> {
         let gap = reader.varint()?;
         self.0 = self.0.saturating_add(gap);
@@ -48,7 +48,7 @@ impl<'a> Want<'a> {
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let want = Want { lines: reader };
-        let (mut codec, mut is_first) = (LineCodec::default(), true);
+        let (mut codec, mut is_first) = (WantCodec::default(), true);
         while is_first || !reader.is_empty() {
             let last = codec.0;
             codec.read(&mut reader)?;
@@ -62,7 +62,7 @@ impl<'a> Want<'a> {
 
     /// The lines, in ascending order of their short ids.
     pub fn lines(&self) -> impl Iterator<Item = WantLine> + use<'a> {
-        let (mut reader, mut codec) = (self.lines, LineCodec::default());
+        let (mut reader, mut codec) = (self.lines, WantCodec::default());
         // The lines were checked when the section was decoded.
         core::iter::from_fn(move || codec.read(&mut reader).ok())
     }

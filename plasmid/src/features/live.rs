@@ -15,7 +15,7 @@ use plasmid_core::wire::{cluster_hash, short_id};
 
 use crate::error::Error;
 use crate::features::live::diff::{Diff, LiveEntry};
-use crate::features::live::follow::{Followed, Scope};
+use crate::features::live::follow::{Followed, ViewScope};
 use crate::host::Host;
 use crate::host::shared::Shared;
 use crate::sys::Instant;
@@ -39,7 +39,7 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn live(&self, prefix: impl AsRef<[u8]>) -> Result<Live, Error> {
-        Live::new(self, Scope::Members, prefix.as_ref())
+        Live::new(self, ViewScope::Members, prefix.as_ref())
     }
 }
 
@@ -50,7 +50,7 @@ impl Shared<'_> {
     ///
     /// Same as [`Host::get`].
     pub fn live(&self, prefix: impl AsRef<[u8]>) -> Result<Live, Error> {
-        Live::new(self.host, Scope::Shared, prefix.as_ref())
+        Live::new(self.host, ViewScope::Shared, prefix.as_ref())
     }
 }
 
@@ -66,7 +66,7 @@ pub struct Live {
 
 #[allow(clippy::missing_errors_doc, reason = "the type documents them")]
 impl Live {
-    fn new(host: &Host, scope: Scope, prefix: &[u8]) -> Result<Self, Error> {
+    fn new(host: &Host, scope: ViewScope, prefix: &[u8]) -> Result<Self, Error> {
         let mut followed = Followed::new(scope, prefix);
         followed.update(host)?;
         Ok(Live { host: host.clone(), followed: Arc::new(followed.into()) })

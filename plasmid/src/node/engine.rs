@@ -1,7 +1,7 @@
 //! The engine of a node: it owns the node's parts, and passes events and commands between them.
 //!
 //! The engine touches no socket, disk or logger, and reads no clock. Its driver passes it each
-//! [`Event`], and then performs each [`Action`] that it returns. The driver is either the
+//! [`EngineEvent`], and then performs each [`Action`] that it returns. The driver is either the
 //! [real network](super::net) or a simulation.
 //!
 //! ```text
@@ -76,7 +76,7 @@ use crate::node::engine::discovery::Discovery;
 use crate::node::engine::freshness::Freshness;
 use crate::node::engine::health::Health;
 use crate::node::engine::identity::Identity;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
+use crate::node::engine::io::{Action, Ending, EngineEvent, LinkId, Now, Request, RingStep};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::lifecycle::closing::{Closing, outlook};
 use crate::node::engine::lifecycle::search::Search;
@@ -86,7 +86,7 @@ use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
 use crate::node::engine::problems::Problems;
 use crate::node::engine::pushes::Pushes;
-use crate::node::engine::receipts::Receipts;
+use crate::node::engine::receipts::ReceiptService;
 use crate::node::engine::repairs::Repairs;
 use crate::node::engine::rounds::Rounds;
 use crate::node::engine::siblings::Siblings;
@@ -152,7 +152,7 @@ pub(crate) struct Engine {
     rounds: Rounds,
     repairs: Repairs,
     freshness: Freshness,
-    receipts: Receipts,
+    receipts: ReceiptService,
     search: Search,
     closing: Closing,
     storage: Storage,
@@ -191,7 +191,7 @@ macro_rules! context {
 /// Borrows the parts that tell discovery which connections they need.
 macro_rules! needs {
     ($it:ident) => {
-        discovery::View {
+        discovery::DiscoveryView {
             layout: &$it.layout,
             liveness: &$it.liveness,
             identity: &$it.identity,
@@ -246,7 +246,7 @@ impl Engine {
             rounds: Rounds::new(rng),
             repairs: Repairs::default(),
             freshness: Freshness::default(),
-            receipts: Receipts::new(is_courier),
+            receipts: ReceiptService::new(is_courier),
             search,
             closing: Closing::default(),
             storage: setup.storage,
@@ -265,58 +265,60 @@ impl Engine {
     /// # Errors
     ///
     /// Fails if the host is closed or has panicked. The node then stops.
-    pub(crate) fn handle(&mut self, event: Event<'_>, now: Now) -> Result<(), Error> {
+    pub(crate) fn handle(&mut self, event: EngineEvent<'_>, now: Now) -> Result<(), Error> {
         self.wake(now);
         let now = now.uptime;
         match event {
             _ if self.closing.is_over() => {}
             // A local write is pushed at once, and `wait_seen` asks some peers for receipts.
-            Event::Woken => {
+            EngineEvent::Woken => {
                 self.receipts.on_woken(&self.host);
                 self.on_writes()?;
             }
             // A sibling may refer to what it has put into the ring, so read that first.
-            Event::Received(id, bytes) => {
+            EngineEvent::Received(id, bytes) => {
                 if self.siblings.is_short() {
                     self.read_ring(false)?;
                 }
                 self.links.on_received(id, bytes, now)?;
             }
-            Event::Rung => self.read_ring(false)?,
-            Event::Drained => self.pushes.on_drained(self.layout.routes()),
+            EngineEvent::Rung => self.read_ring(false)?,
+            EngineEvent::Drained => self.pushes.on_drained(self.layout.routes()),
             // While a socket is full, the changes for it wait in the host's state.
-            Event::Blocked(id) => self.links.hold(id, Hold::Socket),
-            Event::Unblocked(id) => self.links.release(id, Hold::Socket, now)?,
-            Event::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
-            Event::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
-            Event::Accepted(id, ends) => {
+            EngineEvent::Blocked(id) => self.links.hold(id, Hold::Socket),
+            EngineEvent::Unblocked(id) => self.links.release(id, Hold::Socket, now)?,
+            EngineEvent::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
+            EngineEvent::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
+            EngineEvent::Accepted(id, ends) => {
                 self.links.on_accepted(id, ends, |link| needs!(self).worth(link), now)?
             }
-            Event::Closed(id) => self.links.on_closed(id, now),
-            Event::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
-            Event::Borrowed(port) => self.addresses.on_borrowed(port, context!(self)),
-            Event::RingMapped(memory, invitation) => self.set_ring(Some((memory, invitation)))?,
-            Event::RingFailed(setback, error) => {
+            EngineEvent::Closed(id) => self.links.on_closed(id, now),
+            EngineEvent::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
+            EngineEvent::Borrowed(port) => self.addresses.on_borrowed(port, context!(self)),
+            EngineEvent::RingMapped(memory, invitation) => {
+                self.set_ring(Some((memory, invitation)))?
+            }
+            EngineEvent::RingFailed(setback, error) => {
                 self.siblings.on_failed(setback, &error, context!(self));
                 self.membership.on_ring_failed(setback);
             }
-            Event::Requested(Request::Join(join)) => {
+            EngineEvent::Requested(Request::Join(join)) => {
                 let cx = context!(self);
                 self.search.on_join(&join, cx);
                 self.discovery.on_join(join.seeds, cx.roster);
             }
-            Event::LookedUp(seed, found) => {
+            EngineEvent::LookedUp(seed, found) => {
                 self.discovery.on_looked_up(&seed, found, context!(self))
             }
             // Take a turn, because an answer to a peer or the shutdown may wait for this disk job.
-            Event::Stored(job, result) => {
+            EngineEvent::Stored(job, result) => {
                 if let Some(text) = self.storage.on_stored(&job, &result, now) {
                     self.commands.push_back(Command::Log(text.into()));
                 }
                 self.problems.on_stored(result);
                 self.turn_at = now;
             }
-            Event::Requested(Request::Close(timeout)) => {
+            EngineEvent::Requested(Request::Close(timeout)) => {
                 if let Some(ending) = self.closing.begin(timeout, context!(self))? {
                     return self.finish(ending);
                 }
@@ -653,7 +655,7 @@ impl Engine {
             self.problems.check_messages(&self.host, self.membership.roster());
         }
         self.report();
-        let view = outlook::View {
+        let view = outlook::ClosingView {
             search: &self.search,
             discovery: &self.discovery,
             receipts: &self.receipts,

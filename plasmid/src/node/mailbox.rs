@@ -17,14 +17,14 @@ use crate::node::status::Status;
 
 #[derive(Debug)]
 pub(crate) struct Mailbox {
-    state: Mutex<State>,
+    state: Mutex<MailboxState>,
     changed: Condvar,
     /// The host whose [`News`](crate::News) also signal the status and events, for event loops.
     host: Host,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct MailboxState {
     requests: Vec<Request>,
     /// The different seeds that the program has passed to `join`.
     joined: BTreeSet<String>,
@@ -43,11 +43,11 @@ struct State {
 
 impl Mailbox {
     pub(crate) fn new(host: Host, status: Status) -> Self {
-        let state = Mutex::new(State { status, ..State::default() });
+        let state = Mutex::new(MailboxState { status, ..MailboxState::default() });
         Mailbox { state, changed: Condvar::new(), host }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, MailboxState> {
         // Poisoning is harmless, because no panic can leave the state partly updated.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -58,7 +58,7 @@ impl Mailbox {
         self.host.lock().wakeups.wake_readers();
     }
 
-    fn send(&self, mut state: MutexGuard<'_, State>, request: Request) {
+    fn send(&self, mut state: MutexGuard<'_, MailboxState>, request: Request) {
         if state.end.is_none() {
             state.requests.push(request);
         }
@@ -140,7 +140,7 @@ impl Mailbox {
     /// to `join`. Returns whether the node has found any state.
     pub(crate) fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
         let mut state =
-            self.wait_until(timeout, |State { status, joined, has_told_ready, .. }| {
+            self.wait_until(timeout, |MailboxState { status, joined, has_told_ready, .. }| {
                 *has_told_ready
                     || status.progress.is_settled && status.progress.joined == joined.len()
             })?;
@@ -152,8 +152,8 @@ impl Mailbox {
     fn wait_until(
         &self,
         timeout: Duration,
-        is_enough: impl Fn(&State) -> bool,
-    ) -> Result<MutexGuard<'_, State>, Error> {
+        is_enough: impl Fn(&MailboxState) -> bool,
+    ) -> Result<MutexGuard<'_, MailboxState>, Error> {
         let state = self.wait(timeout, &is_enough);
         match &state.end {
             Some(error) => Err(error.clone()),
@@ -163,7 +163,11 @@ impl Mailbox {
     }
 
     /// Waits until the node has ended, or the state `is_enough`, or the time is over.
-    fn wait(&self, timeout: Duration, is_enough: impl Fn(&State) -> bool) -> MutexGuard<'_, State> {
+    fn wait(
+        &self,
+        timeout: Duration,
+        is_enough: impl Fn(&MailboxState) -> bool,
+    ) -> MutexGuard<'_, MailboxState> {
         let deadline = Instant::now().checked_add(timeout);
         let mut state = self.state();
         loop {

@@ -10,7 +10,7 @@ use crate::node::stats::Counts;
 
 /// The state of a node at one moment.
 #[derive(Default)]
-struct Sample {
+struct MetricsSample {
     refused: RefusedMessages,
     engine: Counts,
     is_loading: bool,
@@ -44,17 +44,17 @@ struct Series {
     /// The name in [`Node::counters`].
     name: &'static str,
     label: Option<Label>,
-    read: fn(&Sample) -> u64,
+    read: fn(&MetricsSample) -> u64,
 }
 
 /// The name and the value of the label that tells the series of a metric apart.
 type Label = (&'static str, &'static str);
 
-const fn series(name: &'static str, read: fn(&Sample) -> u64) -> Series {
+const fn series(name: &'static str, read: fn(&MetricsSample) -> u64) -> Series {
     Series { name, label: None, read }
 }
 
-const fn labelled(name: &'static str, label: Label, read: fn(&Sample) -> u64) -> Series {
+const fn labelled(name: &'static str, label: Label, read: fn(&MetricsSample) -> u64) -> Series {
     Series { name, label: Some(label), read }
 }
 
@@ -232,11 +232,11 @@ impl Node {
         text
     }
 
-    fn sample(&self) -> Sample {
+    fn sample(&self) -> MetricsSample {
         if self.is_forked() {
-            return Sample::default();
+            return MetricsSample::default();
         }
-        Sample {
+        MetricsSample {
             engine: self.mailbox.stats(),
             is_loading: self.mailbox.status(|status| status.progress.is_loading),
             failing_seeds: self.mailbox.status(|status| status.problems.seeds.len() as u64),
@@ -247,8 +247,8 @@ impl Node {
     }
 }
 
-fn sample_host(host: &plasmid_core::Host) -> Sample {
-    let mut sample = Sample {
+fn sample_host(host: &plasmid_core::Host) -> MetricsSample {
+    let mut sample = MetricsSample {
         shared_keys: host.view().shared_len() as u64,
         totals: host.room_of_totals().map(|room| (room.used, room.max)),
         memory: host.memory(),
@@ -256,7 +256,7 @@ fn sample_host(host: &plasmid_core::Host) -> Sample {
         skipped: host.skipped(),
         shared_refusals: host.shared_refusals(),
         shared_dropped: host.shared_dropped(),
-        ..Sample::default()
+        ..MetricsSample::default()
     };
     for member in host.view().participants().iter().filter(|one| one.status() == Status::Present) {
         sample.members[member.member_state() as usize] += 1;

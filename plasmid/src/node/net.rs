@@ -25,7 +25,7 @@ use plasmid_core::wire::cluster_hash;
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
+use crate::node::engine::io::{Action, Ending, EngineEvent, LinkId, Now};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::listeners::{LISTENER, Listeners};
 use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
@@ -185,7 +185,7 @@ impl Driver {
         if has(BELL) {
             self.host.lock().wakeups.on_bell(self.engine.awaits_siblings());
         }
-        self.report(Event::Rung)?;
+        self.report(EngineEvent::Rung)?;
         if has(WAKER) || has_writes {
             self.on_news()?;
         }
@@ -210,9 +210,9 @@ impl Driver {
         self.accept()?;
         for _ in 0..self.refused.len() {
             let Some(id) = self.refused.pop_first() else { break };
-            self.report(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))?;
+            self.report(EngineEvent::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))?;
         }
-        self.report(Event::Drained)?;
+        self.report(EngineEvent::Drained)?;
         self.mailbox.set_stats(self.engine.stats());
         Ok(())
     }
@@ -228,7 +228,7 @@ impl Driver {
     }
 
     /// Passes an event to the engine, and performs the resulting actions.
-    fn report(&mut self, event: Event<'_>) -> Result<(), Error> {
+    fn report(&mut self, event: EngineEvent<'_>) -> Result<(), Error> {
         let now = Now { uptime: self.started.elapsed(), wall: wall_clock() };
         self.engine.handle(event, now)?;
         while let Some(action) = self.engine.next_action(now)? {
@@ -240,12 +240,12 @@ impl Driver {
     }
 
     /// Performs an action. Returns an event if the action fails or blocks at once.
-    fn perform(&mut self, action: Action) -> Option<Event<'static>> {
+    fn perform(&mut self, action: Action) -> Option<EngineEvent<'static>> {
         match action {
             Action::Send(id, bytes) => match self.sockets.get_mut(&id)?.send(bytes) {
                 Ok(true) => {}
-                Ok(false) => return Some(Event::Blocked(id)),
-                Err(_) => return Some(Event::Closed(id)),
+                Ok(false) => return Some(EngineEvent::Blocked(id)),
+                Err(_) => return Some(EngineEvent::Closed(id)),
             },
             Action::Ring(step) => return self.memory.perform(step, self.poll.registry()),
             Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
@@ -253,15 +253,20 @@ impl Driver {
             }
             Action::Connect(id, address) => {
                 let added = TcpStream::connect(address).and_then(|tcp| self.add(id, tcp, true));
-                return added.err().map(|error| Event::ConnectFailed(id, error));
+                return added.err().map(|error| EngineEvent::ConnectFailed(id, error));
             }
             Action::Close(id) => {
                 self.sockets.remove(&id);
                 self.refused.remove(&id);
             }
-            Action::Verify(ip) => return port::is_foreign(ip).then_some(Event::AddressGone(ip)),
+            Action::Verify(ip) => {
+                return port::is_foreign(ip).then_some(EngineEvent::AddressGone(ip));
+            }
             Action::Borrow(ports) => {
-                return self.listeners.borrow(&ports, self.poll.registry()).map(Event::Borrowed);
+                return self
+                    .listeners
+                    .borrow(&ports, self.poll.registry())
+                    .map(EngineEvent::Borrowed);
             }
             Action::GiveBack => self.listeners.give_back(),
             Action::Store(job) => self.workers.store(job),
@@ -284,9 +289,9 @@ impl Driver {
 
     /// Handles a wakeup from another thread.
     fn on_news(&mut self) -> Result<(), Error> {
-        self.report(Event::Woken)?;
+        self.report(EngineEvent::Woken)?;
         for request in self.mailbox.take_requests() {
-            self.report(Event::Requested(request))?;
+            self.report(EngineEvent::Requested(request))?;
         }
         while let Some(event) = self.workers.next_event()? {
             self.report(event)?;
@@ -305,17 +310,17 @@ impl Driver {
         if socket.is_connecting() {
             match socket.finish_connect() {
                 Ok(None) => return Ok(()),
-                Ok(Some(ends)) => self.report(Event::Connected(id, ends))?,
+                Ok(Some(ends)) => self.report(EngineEvent::Connected(id, ends))?,
                 Err(error) => {
                     self.sockets.remove(&id);
-                    return self.report(Event::ConnectFailed(id, error));
+                    return self.report(EngineEvent::ConnectFailed(id, error));
                 }
             }
         } else if socket.is_blocked() {
             match socket.flush() {
-                Ok(true) => self.report(Event::Unblocked(id))?,
+                Ok(true) => self.report(EngineEvent::Unblocked(id))?,
                 Ok(false) => {}
-                Err(_) => return self.report(Event::Closed(id)),
+                Err(_) => return self.report(EngineEvent::Closed(id)),
             }
         }
         let may_have_ended = event.is_read_closed() || event.is_error();
@@ -333,13 +338,13 @@ impl Driver {
             let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
             match socket.read(buffer) {
                 Ok(Some(len)) => {
-                    self.report(Event::Received(id, &buffer[..len]))?;
+                    self.report(EngineEvent::Received(id, &buffer[..len]))?;
                     if len < buffer.len() && !may_have_ended && !MUST_READ_UNTIL_BLOCKED {
                         return Ok(());
                     }
                 }
                 Ok(None) => return Ok(()),
-                Err(_) => return self.report(Event::Closed(id)),
+                Err(_) => return self.report(EngineEvent::Closed(id)),
             }
         }
         self.unread.insert(id);
@@ -359,7 +364,7 @@ impl Driver {
                     if let Ok(ends) = socket::ends(&tcp)
                         && self.add(id, tcp, false).is_ok()
                     {
-                        self.report(Event::Accepted(id, ends))?;
+                        self.report(EngineEvent::Accepted(id, ends))?;
                     }
                 }
                 // After a failure, retry at the next wakeup. Retrying at once could spin.

@@ -13,7 +13,7 @@ use plasmid_core::internal::{Fanout, Source};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
-use crate::lock::{Lock, Siblings};
+use crate::lock::{Lock, SiblingRing};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::ring::Ring;
 use crate::sys::{Bell, Pipe, Sleep};
@@ -93,7 +93,7 @@ impl RingEnd {
     }
 }
 
-impl Siblings for RingEnd {
+impl SiblingRing for RingEnd {
     fn has_news(&self) -> bool {
         self.ring.has_news()
     }

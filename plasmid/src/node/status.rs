@@ -14,7 +14,7 @@ const NOBODY: &str = "no other node was found: start another one with the same c
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Status {
     pub(crate) progress: Progress,
-    pub(crate) problems: Problems,
+    pub(crate) problems: ProblemTexts,
     /// The addresses that the node advertises to other members.
     pub(crate) addresses: Vec<SocketAddr>,
     /// Whether the node sends its changes to the other nodes of its machine through shared memory.
@@ -46,7 +46,7 @@ pub(crate) struct Progress {
 
 /// The messages about what is wrong now.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Problems {
+pub(crate) struct ProblemTexts {
     /// The message for each failing seed.
     pub(crate) seeds: BTreeMap<String, String>,
     /// For each kind of incident, the node's uptime at the last one, and its message. Keeping only
@@ -65,7 +65,7 @@ pub(crate) struct Problems {
     pub(crate) neighbours: Option<String>,
 }
 
-impl Problems {
+impl ProblemTexts {
     pub(crate) fn expire(&mut self, now: Duration) {
         self.incidents.retain(|_, (at, _)| now < *at + INCIDENT_LIFETIME);
     }

@@ -16,7 +16,7 @@ use crate::sys;
 #[derive(Debug)]
 pub struct OptionInfo {
     pub(super) name: &'static str,
-    pub(super) scope: Scope,
+    pub(super) scope: OptionScope,
     /// The defaults of a host and of a node. Empty if there is no fixed one.
     pub(super) defaults: (&'static str, &'static str),
     pub(super) setter: Setter,
@@ -25,7 +25,7 @@ pub struct OptionInfo {
 
 /// Where an option applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Scope {
+pub(super) enum OptionScope {
     Both,
     Node,
     /// Hosts without a node.
@@ -93,22 +93,22 @@ impl OptionInfo {
 
     /// Whether a host without a node has this option.
     pub fn is_for_host(&self) -> bool {
-        self.scope != Scope::Node
+        self.scope != OptionScope::Node
     }
 
     /// Whether a node has this option.
     pub const fn is_for_node(&self) -> bool {
-        !matches!(self.scope, Scope::Host | Scope::HostTests)
+        !matches!(self.scope, OptionScope::Host | OptionScope::HostTests)
     }
 
     /// Whether the option is one of the [`Limits`](crate::Limits).
     pub fn is_limit(&self) -> bool {
-        self.scope == Scope::Limit
+        self.scope == OptionScope::Limit
     }
 
     /// Whether only tests need the option.
     pub const fn is_for_tests(&self) -> bool {
-        matches!(self.scope, Scope::Tests | Scope::HostTests)
+        matches!(self.scope, OptionScope::Tests | OptionScope::HostTests)
     }
 
     /// The environment variable, such as `PLASMID_KEY_BYTES`. An option for tests has none.

@@ -1,14 +1,14 @@
 //! Sets the fields of [`Options`] by name.
 
 use crate::error::InvalidOption;
-use crate::options::info::{OptionInfo, Scope};
+use crate::options::info::{OptionInfo, OptionScope};
 use crate::options::table::OPTIONS;
 use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::{Options, Values};
 
 /// The options whose values can be given as numbers, and for which [`Options`] has a field.
 pub(super) fn numeric() -> impl Iterator<Item = &'static OptionInfo> + Clone {
-    let has_field = |option: &OptionInfo| option.is_for_host() && option.scope != Scope::Host;
+    let has_field = |option: &OptionInfo| option.is_for_host() && option.scope != OptionScope::Host;
     OPTIONS.iter().filter(move |option| has_field(option) && words(option).is_some())
 }
 

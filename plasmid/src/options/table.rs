@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid_core::{Digests, Ordering};
 
 use crate::options::info::OptionInfo;
-use crate::options::info::Scope::{Both, Host, HostTests, Limit, Node, Tests};
+use crate::options::info::OptionScope::{Both, Host, HostTests, Limit, Node, Tests};
 use crate::options::info::Setter::{
     Bytes, Choice, Flag, List, Number, Path, Secrets, SecretsFile, Text,
 };

@@ -26,10 +26,10 @@ use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
 use crate::lock::Lock;
-pub(crate) use crate::store::data_dir::merge::Findings;
+pub(crate) use crate::store::data_dir::merge::MergeFindings;
 use crate::store::data_dir::merge::{Merge, OtherProcesses, rename_unused};
 use crate::store::data_dir::own_file::{Limits, OwnFile};
-use crate::store::data_dir::place::Place;
+use crate::store::data_dir::place::Directory;
 use crate::store::data_dir::saving::Saving;
 use crate::store::data_dir::slot_file::{FoundSlots, SlotFile};
 use crate::store::data_dir::space::Space;
@@ -39,7 +39,7 @@ use crate::sys::file_system::FileSystem;
 /// This process's view of a data directory.
 #[derive(Debug)]
 pub(crate) struct DataDir {
-    place: Arc<Place>,
+    place: Arc<Directory>,
     /// No thread syncs while it holds this lock.
     saving: Mutex<Saving>,
     /// The one thread that may wait for the disk holds this lock, before it takes `saving`.
@@ -64,9 +64,9 @@ impl DataDir {
         fs: Arc<dyn FileSystem>,
         path: &Path,
         host: &Lock,
-    ) -> Result<(DataDir, Findings), Error> {
+    ) -> Result<(DataDir, MergeFindings), Error> {
         let cluster = host.read(|host| cluster_hash(&host.config().cluster))?;
-        let place = Arc::new(Place::create(fs, path, cluster)?);
+        let place = Arc::new(Directory::create(fs, path, cluster)?);
         let slots = FoundSlots::find(&place);
         let mut merge = Merge::all(&place, host)?;
         slots.end_incomplete(&place, host, merge.may_lack_writes);
@@ -132,7 +132,7 @@ impl DataDir {
 
     /// Makes the keys survive a power cut, and keeps the file small. Also takes over the files of
     /// processes that have ended. They can have writes that were never sent.
-    pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
+    pub(crate) fn maintain(&self, host: &Lock) -> Result<MergeFindings, Error> {
         let mut syncer = self.syncer()?;
         let mut merge = match Merge::orphans(&self.place, self.own_path().as_deref(), host) {
             Ok(merge) => merge,

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::error::{Error, FileError, InvalidOption};
-use crate::store::lineage::{Lineage, Sample};
+use crate::store::lineage::{FileSample, Lineage};
 use crate::store::slot::Note;
 use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights, create_anew, with_suffix};
 use crate::sys::files;
@@ -129,9 +129,9 @@ pub struct FileDisk {
     directory: Option<[u64; 2]>,
     /// The current file, once this disk has written it.
     current: Option<File>,
-    sample: Sample,
+    sample: FileSample,
     /// The file from `create`, until it replaces the current one or is discarded.
-    new: Option<(File, Sample)>,
+    new: Option<(File, FileSample)>,
     lineage: Option<Lineage>,
     lock: File,
 }
@@ -173,12 +173,12 @@ impl FileDisk {
             io::ErrorKind::WouldBlock => FileError::InUse,
             _ => failed(error),
         })?;
-        let sample = Sample::default();
+        let sample = FileSample::default();
         let directory = identify_directory(&*fs, &path).map_err(failed)?;
         Ok(FileDisk { fs, path, directory, current: None, sample, new: None, lineage: None, lock })
     }
 
-    fn file(&mut self) -> io::Result<(&File, &mut Sample)> {
+    fn file(&mut self) -> io::Result<(&File, &mut FileSample)> {
         match (&mut self.new, &self.current) {
             (Some((new, sample)), _) => Ok((new, sample)),
             (None, Some(current)) => Ok((current, &mut self.sample)),
@@ -336,7 +336,7 @@ impl Disk for FileDisk {
             Ok(file) => {
                 bytes.try_reserve_exact(usize::try_from(file.stat()?.len).unwrap_or(usize::MAX))?;
                 file.reader().read_to_end(&mut bytes)?;
-                found = Some(Sample::new(&file)?);
+                found = Some(FileSample::new(&file)?);
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
@@ -366,7 +366,7 @@ impl Disk for FileDisk {
             }
         }
         let file = create_anew(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), rights)?;
-        let sample = Sample::new(&file)?;
+        let sample = FileSample::new(&file)?;
         self.new = Some((file, sample));
         Ok(())
     }

@@ -5,7 +5,7 @@
 //! that has crashed may have lost adds, so the core then derives another slot from that number.
 //!
 //! A host writes its [`Note`] into the lock file before each sync of the state file, and when it
-//! closes. The note names the last write by a [`Sample`], which an older state file lacks.
+//! closes. The note names the last write by a [`FileSample`], which an older state file lacks.
 
 use std::io::{self, Read as _};
 
@@ -19,16 +19,16 @@ const SAMPLE_LEN: usize = 32;
 
 /// A few bytes that tell a state file from its copies, and from its own earlier contents.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Sample {
+pub(super) struct FileSample {
     fingerprint: u64,
     /// The first bytes of the file, and those of its last write, which began at the offset `at`.
     parts: [[u8; SAMPLE_LEN]; 2],
     at: u64,
 }
 
-impl Sample {
-    pub(super) fn new(file: &File) -> io::Result<Sample> {
-        Ok(Sample { fingerprint: fingerprint(&**file)?, ..Sample::default() })
+impl FileSample {
+    pub(super) fn new(file: &File) -> io::Result<FileSample> {
+        Ok(FileSample { fingerprint: fingerprint(&**file)?, ..FileSample::default() })
     }
 
     /// Records a write. Padding with zeros does not count, because an older file has it too.
@@ -42,9 +42,9 @@ impl Sample {
     }
 
     /// The sample of this file, if it has these `bytes` and its last write was at the offset `at`.
-    fn read(self, bytes: &[u8], at: u64) -> Option<Sample> {
+    fn read(self, bytes: &[u8], at: u64) -> Option<FileSample> {
         let last = bytes.get(usize::try_from(at).ok()?..)?;
-        Some(Sample { parts: [*bytes.first_chunk()?, *last.first_chunk()?], at, ..self })
+        Some(FileSample { parts: [*bytes.first_chunk()?, *last.first_chunk()?], at, ..self })
     }
 
     pub(super) fn is_written(&self) -> bool {
@@ -85,7 +85,7 @@ impl Lineage {
         fs: &dyn FileSystem,
         lock: &File,
         bytes: &[u8],
-        sample: &mut Sample,
+        sample: &mut FileSample,
     ) -> Option<Lineage> {
         let mut predecessor = None;
         if let Some(note) = Note::read(&**lock) {
@@ -99,7 +99,12 @@ impl Lineage {
     }
 
     /// Continues this lineage in a new lock file. Returns `None` as [`find`](Lineage::find) does.
-    pub(super) fn move_to(self, fs: &dyn FileSystem, lock: &File, sample: Sample) -> Option<Self> {
+    pub(super) fn move_to(
+        self,
+        fs: &dyn FileSystem,
+        lock: &File,
+        sample: FileSample,
+    ) -> Option<Self> {
         Lineage::begin(fs, lock, Some(self.0), sample)
     }
 
@@ -107,7 +112,7 @@ impl Lineage {
         fs: &dyn FileSystem,
         lock: &File,
         predecessor: Option<Note>,
-        sample: Sample,
+        sample: FileSample,
     ) -> Option<Lineage> {
         if ![0, NOTE_LEN as u64].contains(&lock.stat().ok()?.len) {
             return None;
@@ -123,7 +128,7 @@ impl Lineage {
 
     /// The note for a state file that has one of these samples. They differ while a new file is
     /// about to replace the old one.
-    pub(super) fn note(&self, [old, new]: [Sample; 2]) -> Note {
+    pub(super) fn note(&self, [old, new]: [FileSample; 2]) -> Note {
         let mut note = self.0;
         let checksums = u64::from(old.checksum()) << 32 | u64::from(new.checksum());
         note.last_write = [old.at, new.at, checksums];
@@ -132,7 +137,7 @@ impl Lineage {
 }
 
 /// Returns the one of the two samples in `note` that the `file` with these `bytes` has.
-fn find_sample(note: &Note, file: Sample, bytes: &[u8]) -> Option<Sample> {
+fn find_sample(note: &Note, file: FileSample, bytes: &[u8]) -> Option<FileSample> {
     let [old_at, new_at, checksums] = note.last_write;
     let find = |at, checksum| file.read(bytes, at).filter(|found| found.checksum() == checksum);
     find(old_at, (checksums >> 32) as u32).or(find(new_at, checksums as u32))

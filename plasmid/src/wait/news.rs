@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::error::Error;
 use crate::host::Host;
 use crate::sys::{EndedPipe, HAS_PIPES, Pipe, Sleep};
-use crate::wait::deadline::Deadline;
+use crate::wait::deadline::WaitDeadline;
 use crate::wake::signal::Signal;
 use crate::wake::wakeups::SiblingWrites as _;
 
@@ -182,7 +182,7 @@ impl News {
     }
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
-        let deadline = Deadline::after(timeout);
+        let deadline = WaitDeadline::after(timeout);
         let lock = self.host.lock();
         let mut is_interrupted = false;
         loop {

@@ -11,7 +11,7 @@ use crate::receipts::Receipts;
 use crate::receipts::goal::{Confirmations, Goal};
 use crate::receipts::quorum::Quorum;
 use crate::sys::Sleep;
-use crate::wait::deadline::Deadline;
+use crate::wait::deadline::WaitDeadline;
 use crate::wait::objection::{exceeded, explain, likely_limit};
 use crate::wake::signal::Signal;
 
@@ -197,7 +197,7 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
-        let deadline = Deadline::after(timeout);
+        let deadline = WaitDeadline::after(timeout);
         let mut is_interrupted = false;
         loop {
             self.host.check_process()?;

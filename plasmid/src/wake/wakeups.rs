@@ -85,7 +85,7 @@ pub(crate) enum Duty {
 
 /// Who listens for the bell.
 #[derive(Debug, Default)]
-struct Watch {
+struct BellWatch {
     has_listener: bool,
     dependents: usize,
     node: Ear,
@@ -110,7 +110,7 @@ pub(crate) struct Wakeups {
     /// The threads that wait for confirmations.
     confirmations: Mutex<Audience>,
     node: Mutex<Option<Weak<dyn NodeWaker>>>,
-    watch: Mutex<Watch>,
+    watch: Mutex<BellWatch>,
 }
 
 // Changes.
@@ -232,7 +232,7 @@ impl Wakeups {
         }
     }
 
-    fn is_node_needed(&self, watch: &Watch) -> bool {
+    fn is_node_needed(&self, watch: &BellWatch) -> bool {
         watch.dependents > 0 && self.are_readers_armed.load(Relaxed)
     }
 }

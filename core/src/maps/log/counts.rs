@@ -9,7 +9,7 @@ use crate::wire::reserved::{is_message_key, is_reserved};
 
 /// The running counts of a log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Counts {
+pub(crate) struct LogCounts {
     /// The number of keys that have a value, except for the library's reserved keys.
     pub(crate) keys: u32,
     /// The number of bytes that a full compaction would free: those of replaced entries and of
@@ -20,7 +20,7 @@ pub(crate) struct Counts {
     pub(crate) batches: Batches,
 }
 
-impl Counts {
+impl LogCounts {
     /// Counts a new entry. It is the newest entry about all of its subjects.
     #[inline(always)]
     pub(crate) fn add(&mut self, entry: &Entry<'_>) {

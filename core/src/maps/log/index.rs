@@ -10,7 +10,7 @@ use hashbrown::HashTable;
 
 use crate::ground::memory::reserve_tight;
 use crate::maps::log::batches::Batches;
-use crate::maps::log::counts::Counts;
+use crate::maps::log::counts::LogCounts;
 use crate::maps::log::index::position_set::PositionSet;
 use crate::maps::log::scan::{Prefix, Quota, Scan, entry_at};
 use crate::maps::log::subject::{Relation, Subject, survives_compaction};
@@ -24,7 +24,7 @@ pub(crate) type KeyHasher = foldhash::fast::FixedState;
 /// Marker in [`Locator::older`]: there is no older entry.
 const NONE: u32 = u32::MAX;
 /// Marker in [`Locator::older`]: this entry was removed. Its bytes remain as a *hole* until
-/// [`Index::close_holes`] runs.
+/// [`LogIndex::close_holes`] runs.
 const HOLE: u32 = u32::MAX - 1;
 /// Marker in [`Locator::older`]: the next older entry about the subject was removed. An even older
 /// batch may still contain the key.
@@ -32,18 +32,18 @@ const OLDER_REMOVED: u32 = u32::MAX - 2;
 
 /// The entries of a large log, and their index.
 #[derive(Debug, Default)]
-pub(crate) struct Index {
+pub(crate) struct LogIndex {
     /// The concatenated entries, including removed ones (holes).
     pub(super) bytes: Vec<u8>,
     /// One for each entry in `bytes`, in version order. An index into this is a *position*.
     locators: Vec<Locator>,
     /// The newest entry about each subject.
-    newest: HashTable<Row>,
+    newest: HashTable<IndexRow>,
     /// The size of all holes, in bytes.
     holes: usize,
     /// The positions of the dead entries (those that a compaction removes) found so far.
     dead: PositionSet,
-    /// The position at which the next [`find_dead`](Index::find_dead) resumes.
+    /// The position at which the next [`find_dead`](LogIndex::find_dead) resumes.
     searched: usize,
     /// The total size of fully replaced entries, in bytes. Always 0 in a log without history.
     superseded: usize,
@@ -63,12 +63,12 @@ struct Locator {
 /// One row of the hash table, which points to the newest entry about a subject. It also stores the
 /// subject's hash, because all keys of a batch point to the same entry.
 #[derive(Clone, Copy, Debug)]
-struct Row {
+struct IndexRow {
     position: u32,
     hash: u32,
 }
 
-impl Row {
+impl IndexRow {
     /// Spreads a 32-bit hash over 64 bits, because the table uses both the highest and the lowest
     /// bits.
     const fn spread(hash: u32) -> u64 {
@@ -87,7 +87,7 @@ fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
     (hash ^ (hash >> 32)) as u32
 }
 
-impl Index {
+impl LogIndex {
     /// Indexes a small log, with capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn new(
         small: &[u8],
@@ -101,7 +101,7 @@ impl Index {
         // Reserve one row per entry, unless the entries are so small that the table would dominate
         // the memory use.
         let newest = HashTable::with_capacity(entries.min(len / 16));
-        let mut index = Index { bytes, locators, newest, ..Index::default() };
+        let mut index = LogIndex { bytes, locators, newest, ..LogIndex::default() };
         for (_, entry) in Scan::new(small) {
             let mut older = None;
             Subject::each(&entry, |subject, _| {
@@ -121,7 +121,7 @@ impl Index {
     pub(crate) fn append(
         &mut self,
         entry: &Entry<'_>,
-        counts: &mut Counts,
+        counts: &mut LogCounts,
         history: bool,
         hasher: &KeyHasher,
     ) {
@@ -145,7 +145,7 @@ impl Index {
     fn supersede(
         &mut self,
         subject: Subject<'_>,
-        counts: &mut Counts,
+        counts: &mut LogCounts,
         history: bool,
         hasher: &KeyHasher,
     ) -> Option<usize> {
@@ -180,9 +180,9 @@ impl Index {
     ) -> Option<(usize, Relation)> {
         let at = self.locators.len() as u32;
         let hash = hash(subject, hasher);
-        let Index { bytes, locators, newest, .. } = self;
+        let LogIndex { bytes, locators, newest, .. } = self;
         let mut relation = Relation::Unrelated;
-        let is_same = |held: &Row| {
+        let is_same = |held: &IndexRow| {
             // A row that points past the end belongs to another key of the batch being added.
             if held.hash == hash
                 && let Some(locator) = locators.get(held.position as usize)
@@ -191,11 +191,11 @@ impl Index {
             }
             relation != Relation::Unrelated
         };
-        if let Some(held) = newest.find_mut(Row::spread(hash), is_same) {
+        if let Some(held) = newest.find_mut(IndexRow::spread(hash), is_same) {
             return Some((core::mem::replace(&mut held.position, at) as usize, relation));
         }
-        let rehash = |held: &Row| Row::spread(held.hash);
-        newest.insert_unique(Row::spread(hash), Row { position: at, hash }, rehash);
+        let rehash = |held: &IndexRow| IndexRow::spread(held.hash);
+        newest.insert_unique(IndexRow::spread(hash), IndexRow { position: at, hash }, rehash);
         None
     }
 
@@ -227,12 +227,12 @@ impl Index {
         hasher: &KeyHasher,
     ) -> Option<usize> {
         let hash = hash(subject, hasher);
-        let is_same = |held: &Row| {
+        let is_same = |held: &IndexRow| {
             let start = self.locators[held.position as usize].start as usize;
             held.hash == hash
                 && subject.relation_at(&self.bytes, start, batches) != Relation::Unrelated
         };
-        let held = self.newest.find(Row::spread(hash), is_same)?;
+        let held = self.newest.find(IndexRow::spread(hash), is_same)?;
         Some(held.position as usize)
     }
 
@@ -265,7 +265,7 @@ impl Index {
         rest.iter().filter(|it| it.older != HOLE).count()
     }
 
-    /// Returns an upper bound for [`count`](Index::count) in constant time. It is exact at the
+    /// Returns an upper bound for [`count`](LogIndex::count) in constant time. It is exact at the
     /// start of the log, and in a log without holes.
     pub(crate) fn max_count(&self, at: usize) -> usize {
         (self.locators.len() - at).min(self.entries())
@@ -356,7 +356,7 @@ impl Index {
 }
 
 // The removal of entries. An entry is *dead* if a compaction can remove it.
-impl Index {
+impl LogIndex {
     /// The total size of fully replaced entries, in bytes.
     pub(crate) fn superseded(&self) -> usize {
         self.superseded
@@ -368,7 +368,12 @@ impl Index {
     ///
     /// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
     /// older change of the same key, which the index would have to find.
-    pub(crate) fn compact(&mut self, counts: &mut Counts, up_to: u64, hasher: &KeyHasher) -> u64 {
+    pub(crate) fn compact(
+        &mut self,
+        counts: &mut LogCounts,
+        up_to: u64,
+        hasher: &KeyHasher,
+    ) -> u64 {
         let before = self.len();
         let deleted = if counts.dead as usize > before / 8 {
             // The index has one subject for each key and eviction, and for the two `others`. If
@@ -430,14 +435,14 @@ impl Index {
     /// Removes the dead entry at position `at`. The log must have no batches. Returns the entry's
     /// version if it was the current tombstone of a key that readers see.
     fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
-        let Index { bytes, locators, newest, .. } = self;
+        let LogIndex { bytes, locators, newest, .. } = self;
         let entry = entry_at(bytes, locators[at].start as usize);
         let (version, len) = (entry.version, entry.bytes.len());
         let is_visible = entry.ops().any(|op| !is_reserved(op.key));
-        let is_its_row = |held: &Row| held.position as usize == at;
+        let is_its_row = |held: &IndexRow| held.position as usize == at;
         let mut is_tombstone = false;
         if let Some(subject) = Subject::of(&entry)
-            && let Ok(row) = newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row)
+            && let Ok(row) = newest.find_entry(IndexRow::spread(hash(subject, hasher)), is_its_row)
         {
             row.remove();
             is_tombstone = is_visible;
@@ -490,7 +495,7 @@ impl Index {
 
     /// Moves the entries together, so that there are no more holes.
     fn close_holes(&mut self) {
-        let Index { bytes, locators, newest, holes, removed, dead, searched, .. } = self;
+        let LogIndex { bytes, locators, newest, holes, removed, dead, searched, .. } = self;
         *searched -= locators[..*searched].iter().filter(|locator| locator.older == HOLE).count();
         let mut moved = Vec::with_capacity(locators.len());
         let mut kept = 0;
@@ -542,16 +547,16 @@ impl Index {
 
     /// Releases the spare capacity of the hash table.
     pub(crate) fn shrink_keys_to_fit(&mut self) {
-        self.newest.shrink_to_fit(|held| Row::spread(held.hash));
+        self.newest.shrink_to_fit(|held| IndexRow::spread(held.hash));
     }
 }
 
 /// An index is cloned only just before a write (copy-on-write), so the clone gets spare capacity.
-impl Clone for Index {
+impl Clone for LogIndex {
     fn clone(&self) -> Self {
-        let Index { bytes, locators, newest, dead, .. } = self;
+        let LogIndex { bytes, locators, newest, dead, .. } = self;
         let (bytes, locators) = (with_slack(bytes), with_slack(locators));
-        Index { bytes, locators, newest: newest.clone(), dead: dead.clone(), ..*self }
+        LogIndex { bytes, locators, newest: newest.clone(), dead: dead.clone(), ..*self }
     }
 }
 

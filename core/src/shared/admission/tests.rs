@@ -60,9 +60,9 @@ fn results<'a>(table: &'a str, case: &str) -> Vec<&'a str> {
     results
 }
 
-fn sources_and_trusts() -> impl Iterator<Item = (Source, Trust)> {
+fn sources_and_trusts() -> impl Iterator<Item = (WriteSource, Trust)> {
     let trusts = [Trust::Sound, Trust::Ahead, Trust::Dead];
-    trusts.into_iter().flat_map(|trust| [(Source::Peer, trust), (Source::File, trust)])
+    trusts.into_iter().flat_map(|trust| [(WriteSource::Peer, trust), (WriteSource::File, trust)])
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn every_contest_has_the_rank_of_its_row() {
 fn every_write_has_the_verdict_of_its_row() {
     for (source, trust) in sources_and_trusts() {
         for rank in [Rank::Wins, Rank::Unopposed, Rank::Loses] {
-            for place in [Place::Gossiped, Place::Ended, Place::LocalOnly, Place::Nowhere] {
+            for place in [Shelf::Gossiped, Shelf::Ended, Shelf::LocalOnly, Shelf::Nowhere] {
                 for exceeds in [None, Some(Limit::ValueBytes)] {
                     let case =
                         format!("{rank:?} {source:?} {trust:?} {place:?} {}", exceeds.is_some());

@@ -21,10 +21,10 @@ fn check(table: &KeyTable, oracle: &Oracle, rng: &mut Rng) {
     {
         let expected = oracle.iter().filter(|(short, _)| (first..=last).contains(short));
         assert_eq!(rows(table, first, last), Vec::from_iter(expected.map(|(a, b)| (*a, *b))));
-        assert_eq!(table.get(first).map(Row::address), oracle.get(&first).copied());
+        assert_eq!(table.get(first).map(KeyRow::address), oracle.get(&first).copied());
     }
     for (short, address) in oracle {
-        assert_eq!(table.get(*short).map(Row::address), Some(*address));
+        assert_eq!(table.get(*short).map(KeyRow::address), Some(*address));
     }
     assert!(table.get(GAP).is_none());
     let buckets: usize = table.chunks.iter().map(|chunk| chunk.buckets.len()).sum();
@@ -51,7 +51,7 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
             if rng.u8(..10) < [9, 0][step as usize / 3_000 % 2] {
                 let old = oracle.insert(short, (step as u32, 7));
                 table.put(short, |row| {
-                    assert_eq!(row.map(Row::address), old);
+                    assert_eq!(row.map(KeyRow::address), old);
                     (step as u32, 7)
                 });
             } else {

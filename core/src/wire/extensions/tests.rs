@@ -1,7 +1,7 @@
 //! Tests that reading, measuring and writing agree.
 
 use super::*;
-use crate::wire::ledger::{Outline, Page};
+use crate::wire::ledger::{LedgerPage, Outline};
 use crate::wire::message::{Kind, Sender};
 use crate::wire::rates::MAX_RATE;
 
@@ -13,12 +13,12 @@ fn writer(budget: usize) -> Writer {
 fn the_sections_that_are_cut_leave_room_for_the_longest_required_ones() {
     let (scope, most) = (Scope::Prefix([7; 1024].into()), u64::MAX >> 1);
     let spans = vec![Span { key: 1, writer: 2, from: 1 << 57, to: 1 << 58 }; 100];
-    let page = Some(Page { forgotten: 1, nonce: 1, spans });
+    let page = Some(LedgerPage { forgotten: 1, nonce: 1, spans });
     let all = Extensions {
         features: Features { accepts_pushes: true, ..Features::default() },
         time: Some(Time { wall_ms: most, permanent_keys: Some(most) }),
         ledger: Some((LedgerSection { outline: Outline::default(), page }, usize::MAX)),
-        objections: vec![Objection { key: 1, version: 1 << 57, span: (0, 1 << 58) }; 100],
+        objections: vec![LedgerObjection { key: 1, version: 1 << 57, span: (0, 1 << 58) }; 100],
         scope: Some(&scope),
         rates: Some(Rates { desired: MAX_RATE, allowed: MAX_RATE }),
         keeps_lasting: true,

@@ -16,7 +16,7 @@ type Before = BTreeMap<(Bytes, Bytes), Option<Bytes>>;
 
 /// The maps that a view shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scope {
+pub(crate) enum ViewScope {
     Shared,
     Members,
     /// The shared map, and the maps of the members that are alive or only suspect.
@@ -32,7 +32,7 @@ struct Map {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Followed {
-    scope: Scope,
+    scope: ViewScope,
     prefix: Bytes,
     cursor: Option<Vec<u8>>,
     /// The maps that are hidden or have a value, by member. The shared map has the empty id.
@@ -40,7 +40,7 @@ pub(crate) struct Followed {
 }
 
 impl Followed {
-    pub(crate) fn new(scope: Scope, prefix: &[u8]) -> Self {
+    pub(crate) fn new(scope: ViewScope, prefix: &[u8]) -> Self {
         Followed { scope, prefix: prefix.into(), cursor: None, maps: BTreeMap::new() }
     }
 
@@ -100,14 +100,14 @@ impl Followed {
             return maps.iter().for_each(|(id, map)| map.note(id, map.values.keys(), before));
         }
         let id = match (self.scope, change.origin().is_shared) {
-            (Scope::Shared | Scope::Running, true) => &[],
-            (Scope::Members | Scope::Running, false) => change.origin().participant,
+            (ViewScope::Shared | ViewScope::Running, true) => &[],
+            (ViewScope::Members | ViewScope::Running, false) => change.origin().participant,
             _ => return,
         };
         let (id, mut map) =
             self.maps.remove_entry(id).unwrap_or_else(|| (id.into(), Map::default()));
         map.apply(&id, change, before);
-        if self.scope == Scope::Running && matches!(change, Change::Suspect(_)) {
+        if self.scope == ViewScope::Running && matches!(change, Change::Suspect(_)) {
             map.is_hidden = false;
         }
         if map.is_hidden || !map.values.is_empty() {

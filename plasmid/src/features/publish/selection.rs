@@ -6,7 +6,7 @@ use plasmid_core::Origin;
 
 use crate::error::Error;
 use crate::features::live::diff::Diff;
-use crate::features::live::follow::{Followed, Scope};
+use crate::features::live::follow::{Followed, ViewScope};
 use crate::host::Host;
 
 /// A key, and its value if it has one.
@@ -43,7 +43,7 @@ impl Selection {
     /// Takes in all changes of the host.
     pub(super) fn read(&mut self, host: &Host) -> Result<Changed, Error> {
         let is_whole = self.view.is_none();
-        let view = self.view.get_or_insert_with(|| Followed::new(Scope::Running, &self.prefix));
+        let view = self.view.get_or_insert_with(|| Followed::new(ViewScope::Running, &self.prefix));
         let mut written = Vec::new();
         let Diff { added, changed, removed } = view.update_with(host, |change| {
             let Origin { participant, version, .. } = change.origin();

@@ -8,7 +8,7 @@ use crate::node::card::{Card, Phase};
 pub(super) use crate::node::engine::command::{Command, Urgency};
 use crate::node::engine::health::Health;
 use crate::node::engine::links::Links;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::storage::Storage;
 
 pub(super) struct Context<'a> {
@@ -31,12 +31,12 @@ pub(super) struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// The members with which this node has a connection on which it would notice their silence.
-    pub(super) fn peers(&self) -> impl Iterator<Item = &'a Member> + use<'a> {
+    pub(super) fn peers(&self) -> impl Iterator<Item = &'a RosterEntry> + use<'a> {
         let roster = self.roster;
         self.links.linked().iter().filter_map(|id| roster.with_id(id))
     }
 
-    pub(super) fn is_linked(&self, member: &Member) -> bool {
+    pub(super) fn is_linked(&self, member: &RosterEntry) -> bool {
         self.links.linked().contains(&member.id)
     }
 

@@ -35,8 +35,8 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::Worth;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
-use crate::node::engine::membership::roster::{Member, Roster};
-use crate::node::engine::receipts::Receipts;
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
+use crate::node::engine::receipts::ReceiptService;
 use crate::node::engine::rounds;
 use crate::node::engine::times::{LINGER, MOMENT, OCCASIONS, PROMPT, SLOW_RETRY, TICK};
 use crate::node::seeds::Seed;
@@ -59,16 +59,16 @@ const SEEDS: usize = 3;
 
 /// The parts whose needs discovery serves.
 #[derive(Clone, Copy)]
-pub(super) struct View<'a> {
+pub(super) struct DiscoveryView<'a> {
     pub(super) layout: &'a Layout,
     pub(super) liveness: &'a Liveness,
     pub(super) identity: &'a Identity,
-    pub(super) receipts: &'a Receipts,
+    pub(super) receipts: &'a ReceiptService,
     /// Whether this starting node is receiving a large state from a peer.
     pub(super) is_downloading: bool,
 }
 
-impl View<'_> {
+impl DiscoveryView<'_> {
     pub(super) fn worth(self, link: &Link) -> Worth {
         Worth {
             joins_gateways: link.short.is_some_and(|peer| self.layout.is_fellow_gateway(peer)),
@@ -191,7 +191,7 @@ impl Discovery {
     }
 
     /// Whether nothing listens at any address of a member that has some.
-    pub(super) fn is_refused_by(&self, member: &Member) -> bool {
+    pub(super) fn is_refused_by(&self, member: &RosterEntry) -> bool {
         let is_refused = |at: &SocketAddr| self.history.outcome(*at) == Some(Outcome::Refused);
         !member.addresses.is_empty() && member.addresses.iter().all(is_refused)
     }
@@ -254,8 +254,9 @@ impl Discovery {
         changed.for_each(|member| self.history.on_published(member));
         // Call a seed again if its member is gone. After a restart, it would not know whom to call.
         for seed in self.seeds.addresses() {
-            let is_here =
-                |id| cx.roster.with_id(id).map_or(cx.links.linked().contains(id), Member::is_up);
+            let is_here = |id| {
+                cx.roster.with_id(id).map_or(cx.links.linked().contains(id), RosterEntry::is_up)
+            };
             if !self.history.member(seed).is_some_and(is_here) {
                 self.history.reopen(seed);
             }
@@ -281,7 +282,12 @@ impl Discovery {
 
     /// Returns whether to call an address now. A pending call prevents that only briefly, because
     /// its first packet may be lost.
-    pub(super) fn redial(&mut self, address: SocketAddr, view: View, cx: &Context) -> bool {
+    pub(super) fn redial(
+        &mut self,
+        address: SocketAddr,
+        view: DiscoveryView,
+        cx: &Context,
+    ) -> bool {
         if view.identity.is_renaming() {
             return false;
         }
@@ -379,10 +385,10 @@ impl Discovery {
     }
 
     /// Finds the connections that nothing has needed for a while.
-    pub(super) fn on_tick(&mut self, view: View, cx: &Context) {
+    pub(super) fn on_tick(&mut self, view: DiscoveryView, cx: &Context) {
         let needed = Vec::from_iter(self.needs(view, |it| cx.is_linked(it), cx).map(|it| it.tag));
         for link in cx.links.outbound() {
-            let is_needed = |member: &Member| {
+            let is_needed = |member: &RosterEntry| {
                 let is_used = view.layout.uses(member.short) || view.liveness.watches(member.tag);
                 is_used || needed.contains(&member.tag)
             };
@@ -422,10 +428,10 @@ impl Discovery {
     /// are usable.
     fn needs<'a>(
         &'a self,
-        view: View<'a>,
-        is_usable: impl Fn(&Member) -> bool + 'a,
+        view: DiscoveryView<'a>,
+        is_usable: impl Fn(&RosterEntry) -> bool + 'a,
         cx: &Context<'a>,
-    ) -> impl Iterator<Item = &'a Member> {
+    ) -> impl Iterator<Item = &'a RosterEntry> {
         let roster = cx.roster;
         let wishes = view.layout.wishes();
         let mut usable = Vec::new();
@@ -449,7 +455,7 @@ impl Discovery {
     }
 
     /// Returns the next address to call. The engine must start that call before it asks again.
-    pub(super) fn next_call(&mut self, view: View, cx: &Context) -> Option<SocketAddr> {
+    pub(super) fn next_call(&mut self, view: DiscoveryView, cx: &Context) -> Option<SocketAddr> {
         self.next_at = None;
         // Call nobody during a large transfer, as a round with another peer would repeat it. Also
         // wait while a new id of this node is not stored yet.
@@ -508,7 +514,7 @@ impl Discovery {
                 return None;
             }
             // A new node also calls stopped members, which may have returned since it stored them.
-            let is_tried = |it: &&Member| {
+            let is_tried = |it: &&RosterEntry| {
                 it.is_up() || it.state == MemberState::Stopped && !cx.health.has_had_contact()
             };
             let members = cx.roster.members().iter().filter(is_tried).filter(|it| can_call(it, cx));
@@ -526,11 +532,12 @@ impl Discovery {
     }
 
     /// Rule 4.
-    fn next_needed(&self, view: View, cx: &Context) -> Option<SocketAddr> {
+    fn next_needed(&self, view: DiscoveryView, cx: &Context) -> Option<SocketAddr> {
         let history = &self.history;
         let is_stuck = |at| !is_free(at, cx) && history.tried_at(at) + 2 * PROMPT <= cx.now;
-        let is_usable =
-            |it: &Member| cx.is_linked(it) || can_call(it, cx) && !history.viable(it).all(is_stuck);
+        let is_usable = |it: &RosterEntry| {
+            cx.is_linked(it) || can_call(it, cx) && !history.viable(it).all(is_stuck)
+        };
         let mut missing =
             self.needs(view, is_usable, cx).filter(|it| !cx.is_linked(it) && is_uncalled(it, cx));
         let has_peers = !cx.links.linked().is_empty();
@@ -549,7 +556,7 @@ impl Discovery {
     /// Rule 5. Without seeds, a node tries a local port.
     fn next_occasional(&mut self, cx: &Context) -> Option<SocketAddr> {
         let Discovery { seeds, scan, lost, history, rng, occasions, .. } = self;
-        let is_uncalled = |member: &&Member| is_uncalled(member, cx);
+        let is_uncalled = |member: &&RosterEntry| is_uncalled(member, cx);
         let is_unknown = |at: &SocketAddr| is_free(*at, cx) && !seeds.is_known(*at);
         (0..OCCASIONS.len()).find_map(|kind| {
             if cx.now < occasions[kind] {
@@ -576,12 +583,12 @@ fn is_free(address: SocketAddr, cx: &Context) -> bool {
 
 /// Whether this node may call the member. After its own start, a node leaves a starting member to
 /// connect by itself. Each caller would send it the whole state, perhaps over a slow link.
-fn can_call(member: &Member, cx: &Context) -> bool {
+fn can_call(member: &RosterEntry, cx: &Context) -> bool {
     !cx.phase.is_settled() || member.card.phase != Phase::Starting || !member.is_up()
 }
 
 /// Whether this node can call the member, and has not done so.
-fn is_uncalled(member: &Member, cx: &Context) -> bool {
+fn is_uncalled(member: &RosterEntry, cx: &Context) -> bool {
     can_call(member, cx)
         && member.addresses.iter().all(|at| is_free(*at, cx))
         && cx.links.outbound().all(|it| it.rounds() == 0 || it.peer() != Some(&member.id))

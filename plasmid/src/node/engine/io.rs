@@ -142,7 +142,7 @@ impl Ends {
 }
 
 /// Something that has happened outside of the engine.
-pub(crate) enum Event<'a> {
+pub(crate) enum EngineEvent<'a> {
     /// The program has written to the host, or has called `wait_seen`.
     Woken,
     Received(LinkId, &'a [u8]),

@@ -31,7 +31,7 @@ use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
-use crate::node::engine::layout::plan::Plan;
+use crate::node::engine::layout::plan::LayoutPlan;
 use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
@@ -99,7 +99,7 @@ pub(super) struct Wishes {
 
 #[derive(Debug, Default)]
 pub(super) struct Layout {
-    plan: Plan,
+    plan: LayoutPlan,
     routes: Routes,
     /// The connection that carries the pushes to each peer. Two nodes can have several.
     carriers: BTreeMap<ShortId, LinkId>,
@@ -436,25 +436,25 @@ impl Layout {
     ///
     /// The eldest sibling may already serve reads, so it creates the ring and misses no write
     /// there. If it is frozen, the gateway steps in.
-    fn find_ring_need(&self, peers: &Peers<'_>, cx: &Context) -> Option<Need> {
+    fn find_ring_need(&self, peers: &Peers<'_>, cx: &Context) -> Option<RingNeed> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
         let relay = self.local_relay();
         if !self.plan.has_sharer || !self.allows_ring() {
-            return self.invitation.map(|_| Need::Step(RingStep::Leave));
+            return self.invitation.map(|_| RingNeed::Step(RingStep::Leave));
         }
         let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));
         let offer = sharing.and_then(|relay| peers[&relay].invitation());
         if let Some(own) = self.invitation {
             let other = offer.filter(|offer| offer.ring != own.ring)?;
-            return Some(Need::Step(RingStep::Join(other)));
+            return Some(RingNeed::Step(RingStep::Join(other)));
         }
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         if let Some(offer) = offer.or_else(any) {
-            Some(Need::Step(RingStep::Join(offer)))
+            Some(RingNeed::Step(RingStep::Join(offer)))
         } else if self.plan.is_eldest && siblings().next().is_some() {
-            Some(Need::Step(RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) }))
+            Some(RingNeed::Step(RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) }))
         } else if relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some()) {
-            Some(Need::StepIn)
+            Some(RingNeed::StepIn)
         } else {
             None
         }
@@ -532,7 +532,7 @@ impl Layout {
 
 /// What a node must do to be in the right ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Need {
+enum RingNeed {
     Step(RingStep),
     /// Create the ring, unless the eldest sibling does.
     StepIn,
@@ -542,7 +542,7 @@ enum Need {
 /// sibling's full socket drops a request, and a shortage of descriptors can pass.
 #[derive(Debug, Default)]
 struct RingSteps {
-    need: Option<Need>,
+    need: Option<RingNeed>,
     since: Duration,
     due_at: Duration,
 }
@@ -553,9 +553,9 @@ impl RingSteps {
     }
 
     /// Returns the step that is due.
-    fn poll(&mut self, need: Option<Need>, now: Duration) -> Option<RingStep> {
+    fn poll(&mut self, need: Option<RingNeed>, now: Duration) -> Option<RingStep> {
         if need != self.need {
-            let due_at = if need == Some(Need::StepIn) { now + ELDEST_FIRST } else { now };
+            let due_at = if need == Some(RingNeed::StepIn) { now + ELDEST_FIRST } else { now };
             *self = RingSteps { need, since: now, due_at };
         }
         if now < self.due_at {
@@ -565,11 +565,11 @@ impl RingSteps {
         self.due_at = now + ring_retry(waited);
         Some(match need {
             // Force it after a wait: a ring that nobody offers is an unknown or frozen node's.
-            Need::Step(RingStep::Create { is_forced }) => {
+            RingNeed::Step(RingStep::Create { is_forced }) => {
                 RingStep::Create { is_forced: is_forced || waited >= PROMPT }
             }
-            Need::Step(step) => step,
-            Need::StepIn => RingStep::Create { is_forced: true },
+            RingNeed::Step(step) => step,
+            RingNeed::StepIn => RingStep::Create { is_forced: true },
         })
     }
 }

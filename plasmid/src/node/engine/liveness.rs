@@ -55,17 +55,17 @@ use crate::node::engine::links::link::{CloseReason, Link, Sign};
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::liveness::losses::Losses;
-use crate::node::engine::liveness::suspicions::{Findings, Suspicions};
+use crate::node::engine::liveness::suspicions::{ReviewFindings, Suspicions};
 use crate::node::engine::liveness::transfer::{Taken, Transfer};
 use crate::node::engine::liveness::verdicts::{Verdict, Verdicts};
-use crate::node::engine::liveness::watch::Watch;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::liveness::watch::WatchedMembers;
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{self, Deadline};
 use crate::node::stats::Judgements;
 
 #[derive(Debug)]
 pub(super) struct Liveness {
-    watch: Watch,
+    watch: WatchedMembers,
     losses: Losses,
     suspicions: Suspicions,
     verdicts: Verdicts,
@@ -84,7 +84,7 @@ pub(super) struct Liveness {
 impl Liveness {
     pub(super) fn new(timeout: Option<Duration>, mut rng: Rng) -> Self {
         Liveness {
-            watch: Watch::default(),
+            watch: WatchedMembers::default(),
             losses: Losses::default(),
             suspicions: Suspicions::new(rng.fork()),
             verdicts: Verdicts::default(),
@@ -204,7 +204,7 @@ impl Liveness {
         self.suspicions.postpone(pause, cx.now);
         if pause > times::MAX_PATIENCE {
             // Forget the watched members, or the card could list some that have died meanwhile.
-            self.watch = Watch::default();
+            self.watch = WatchedMembers::default();
         }
         self.judge_at = cx.now;
     }
@@ -287,7 +287,7 @@ impl Liveness {
         // Suspect nobody during the download of a large state, when this node hears little else.
         let found = if is_downloading {
             self.suspicions.clear();
-            Findings::default()
+            ReviewFindings::default()
         } else {
             self.suspicions.review((&facts, &chain), self.watch.is_empty(), &mut deadline, cx)
         };
@@ -338,12 +338,15 @@ impl Liveness {
     fn changes(&self, cx: &Context) -> Vec<(usize, MemberState)> {
         let chain = LazyCell::new(|| {
             let mut chain = Chain::new(cx.roster);
-            chain.extend(cx.peers().map(|it| it.tag).chain(self.watch.members()), Member::is_up);
+            chain.extend(
+                cx.peers().map(|it| it.tag).chain(self.watch.members()),
+                RosterEntry::is_up,
+            );
             chain
         });
         // An earlier release may have no watcher, so it is enough that any host has heard from it.
-        let is_unheard = |it: &Member| (it.takes_part() || !it.is_heard) && !chain.covers(it);
-        let state = |member: &Member| match member.state {
+        let is_unheard = |it: &RosterEntry| (it.takes_part() || !it.is_heard) && !chain.covers(it);
+        let state = |member: &RosterEntry| match member.state {
             _ if member.card.is_stopped => MemberState::Stopped,
             _ if self.verdicts.get(member.tag).is_some() => MemberState::Failed,
             MemberState::Suspect if is_unheard(member) => MemberState::Suspect,

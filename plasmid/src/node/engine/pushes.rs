@@ -11,7 +11,7 @@ use crate::node::engine::io::LinkId;
 use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::lifecycle::closing::Closing;
-use crate::node::engine::receipts::Receipts;
+use crate::node::engine::receipts::ReceiptService;
 use crate::node::engine::rounds::Rounds;
 use crate::node::engine::times::CONFIRMERS_FIRST;
 
@@ -30,7 +30,7 @@ impl<'a> Filter<'a> {
     pub(super) fn new(
         link: LinkId,
         layout: &'a Layout,
-        receipts: &Receipts,
+        receipts: &ReceiptService,
         closing: &Closing,
     ) -> Self {
         Filter { link, layout, needs_own: receipts.is_asking(link) || closing.has_begun() }

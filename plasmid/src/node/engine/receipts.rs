@@ -23,7 +23,7 @@ use crate::node::engine::io::LinkId;
 use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
-use crate::node::engine::receipts::seeking::Plan;
+use crate::node::engine::receipts::seeking::SeekingPlan;
 use crate::node::engine::times::{GIVE_UP, MOMENT, PROPAGATION, REPAIR_DELAY};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::{Peers, Quorum};
@@ -42,7 +42,7 @@ struct OpenQuestion {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Receipts {
+pub(super) struct ReceiptService {
     /// Whether this node is a visitor that has its writes stored.
     is_courier: bool,
     asking: BTreeMap<LinkId, Asking>,
@@ -54,9 +54,9 @@ pub(super) struct Receipts {
     next_at: Duration,
 }
 
-impl Receipts {
+impl ReceiptService {
     pub(super) fn new(is_courier: bool) -> Self {
-        Receipts { is_courier, next_at: Duration::MAX, ..Receipts::default() }
+        ReceiptService { is_courier, next_at: Duration::MAX, ..ReceiptService::default() }
     }
 
     /// Whether this node waits for a receipt on the connection.
@@ -194,7 +194,7 @@ impl Receipts {
             self.next_at = cx.now + PROPAGATION;
             return Ok(());
         }
-        let mut plan = Plan::new(self.is_relay_delivering(layout, cx));
+        let mut plan = SeekingPlan::new(self.is_relay_delivering(layout, cx));
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));

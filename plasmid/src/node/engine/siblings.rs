@@ -14,7 +14,7 @@ use plasmid_core::internal::Invitation;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::lock::Siblings as _;
+use crate::lock::SiblingRing as _;
 use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
@@ -24,7 +24,7 @@ use crate::node::engine::layout::routes::RING;
 use crate::node::engine::links::Arrival;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::Membership;
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::siblings::outsiders::{Outsiders, can_meet};
 use crate::node::engine::times::{CALL, PROMPT};
 use crate::node::memory::Memory;
@@ -226,7 +226,7 @@ impl Siblings {
             return self.entry = Entry::Searching;
         }
         let since = if let Entry::Waiting(since, _) = self.entry { since } else { cx.now };
-        let has_failed = |it: &Member| it.card.mapped == Some(Mapped::Failed);
+        let has_failed = |it: &RosterEntry| it.card.mapped == Some(Mapped::Failed);
         let relay = layout.local_relay().and_then(|short| cx.roster.with_short(short));
         let can_enter = layout.allows_ring() && !relay.is_some_and(has_failed);
         let mut patience = if is_looking { Some(PROMPT) } else { None };

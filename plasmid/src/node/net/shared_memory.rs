@@ -12,7 +12,7 @@ use std::sync::Arc;
 use mio::{Registry, Token};
 use plasmid_core::internal::Invitation;
 
-use crate::node::engine::io::{Event, RingStep, Setback};
+use crate::node::engine::io::{EngineEvent, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::sys::memory::{Door, Segment};
 
@@ -45,7 +45,11 @@ impl SharedMemory {
         SharedMemory { cluster, ..SharedMemory::default() }
     }
 
-    pub(super) fn perform(&mut self, step: RingStep, poll: &Registry) -> Option<Event<'static>> {
+    pub(super) fn perform(
+        &mut self,
+        step: RingStep,
+        poll: &Registry,
+    ) -> Option<EngineEvent<'static>> {
         let result = match step {
             RingStep::Create { is_forced } => self.create(is_forced, poll),
             RingStep::Join(invitation) => self.ask(invitation, poll).map(|()| None),
@@ -55,7 +59,11 @@ impl SharedMemory {
     }
 
     /// Sets whether the bell makes the poll report [`BELL`].
-    pub(super) fn listen(&mut self, is_wanted: bool, poll: &Registry) -> Option<Event<'static>> {
+    pub(super) fn listen(
+        &mut self,
+        is_wanted: bool,
+        poll: &Registry,
+    ) -> Option<EngineEvent<'static>> {
         if self.is_listening == is_wanted {
             return None;
         }
@@ -67,14 +75,14 @@ impl SharedMemory {
 
     /// Returns the last failure to signal or await a wakeup. It counts only as a shortage, and the
     /// node keeps its ring, because each read checks the ring even without a wakeup.
-    pub(super) fn take_failure(&self) -> Option<Event<'static>> {
+    pub(super) fn take_failure(&self) -> Option<EngineEvent<'static>> {
         let (segment, _) = self.current.as_ref()?;
-        Some(Event::RingFailed(Setback::Shortage, segment.take_failure()?))
+        Some(EngineEvent::RingFailed(Setback::Shortage, segment.take_failure()?))
     }
 
     /// Answers the requests at the door. Returns the wanted memory if it has come, and then the
     /// failures.
-    pub(super) fn serve_door(&mut self, poll: &Registry) -> Vec<Event<'static>> {
+    pub(super) fn serve_door(&mut self, poll: &Registry) -> Vec<EngineEvent<'static>> {
         let Some((door, _)) = &self.door else { return Vec::new() };
         let (mut answer, mut errors) = (None, Vec::new());
         for datagram in std::iter::from_fn(|| door.receive().transpose()).take(MAX_DATAGRAMS) {
@@ -108,7 +116,11 @@ impl SharedMemory {
 
     /// Creates a ring. Returns `None` if the cluster has one on this machine already, unless
     /// `is_forced`. With two rings, some nodes must switch, and miss writes meanwhile.
-    fn create(&mut self, is_forced: bool, poll: &Registry) -> io::Result<Option<Event<'static>>> {
+    fn create(
+        &mut self,
+        is_forced: bool,
+        poll: &Registry,
+    ) -> io::Result<Option<EngineEvent<'static>>> {
         let segment = match Segment::create(RING_BYTES, self.cluster)? {
             None if is_forced => Segment::create(RING_BYTES, getrandom::u64()?)?,
             segment => segment,
@@ -127,12 +139,12 @@ impl SharedMemory {
         segment: Segment,
         ring: u64,
         poll: &Registry,
-    ) -> io::Result<Event<'static>> {
+    ) -> io::Result<EngineEvent<'static>> {
         let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
         let memory = segment.enter(RING_BYTES, poll, ALARM)?;
         self.leave(poll)?;
         let (segment, _) = self.current.insert((Arc::new(segment), invitation));
-        Ok(Event::RingMapped(Memory::Mapped(memory, segment.clone()), invitation))
+        Ok(EngineEvent::RingMapped(Memory::Mapped(memory, segment.clone()), invitation))
     }
 
     fn leave(&mut self, poll: &Registry) -> io::Result<()> {
@@ -169,8 +181,8 @@ fn setback(error: &io::Error) -> Setback {
     }
 }
 
-fn failure(error: io::Error) -> Event<'static> {
-    Event::RingFailed(setback(&error), error)
+fn failure(error: io::Error) -> EngineEvent<'static> {
+    EngineEvent::RingFailed(setback(&error), error)
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use log::Level;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::io::{Event, Found, Job, Stored};
+use crate::node::engine::io::{EngineEvent, Found, Job, Stored};
 use crate::node::net::look_up::look_up;
 use crate::node::net::storage;
 use crate::node::seeds::Seed;
@@ -22,7 +22,7 @@ use crate::sys::spawn;
 /// but the node's list of events still has them.
 const MAX_WAITING: usize = 256;
 
-type Outcome = Result<Event<'static>, Error>;
+type Outcome = Result<EngineEvent<'static>, Error>;
 
 /// A thread that handles one item after the other.
 #[derive(Debug)]
@@ -75,7 +75,7 @@ impl Reporter {
     ) -> Result<Worker<Job>, Error> {
         let reporter = self.clone();
         Worker::start(name, move |job| {
-            reporter.run(|| store(&job).map(|it| Event::Stored(job, it)))
+            reporter.run(|| store(&job).map(|it| EngineEvent::Stored(job, it)))
         })
     }
 }
@@ -131,17 +131,18 @@ impl Workers {
     }
 
     /// Starts a lookup. Returns an event if that fails.
-    pub(super) fn look_up(&self, seed: Seed) -> Option<Event<'static>> {
+    pub(super) fn look_up(&self, seed: Seed) -> Option<EngineEvent<'static>> {
         let (reporter, allows_remote) = (self.reporter.clone(), self.allows_remote);
         let wanted = seed.clone();
-        let work = move || Ok(Event::LookedUp(wanted.clone(), look_up(&wanted, allows_remote)));
+        let work =
+            move || Ok(EngineEvent::LookedUp(wanted.clone(), look_up(&wanted, allows_remote)));
         let error = spawn("plasmid-names", move || reporter.run(work)).err()?;
         let problems = vec![format!("{seed} cannot be looked up: {error}")];
-        Some(Event::LookedUp(seed, Found { problems, ..Found::default() }))
+        Some(EngineEvent::LookedUp(seed, Found { problems, ..Found::default() }))
     }
 
     /// Takes the result of some finished work.
-    pub(super) fn next_event(&self) -> Result<Option<Event<'static>>, Error> {
+    pub(super) fn next_event(&self) -> Result<Option<EngineEvent<'static>>, Error> {
         self.reporter.outcomes().pop_front().transpose()
     }
 

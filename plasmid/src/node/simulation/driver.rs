@@ -9,7 +9,7 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Change, Filter};
 
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Ends, Event, Found, Job, Now, Stored};
+use crate::node::engine::io::{Action, Ends, EngineEvent, Found, Job, Now, Stored};
 use crate::node::net::storage;
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
@@ -74,8 +74,8 @@ impl Cluster {
         let Some(borrower) = siblings.find(|it| self.nodes[*it].listens_on(port)) else { return };
         let [local, remote] = [port, 1].map(|port| (Ipv4Addr::LOCALHOST, port).into());
         let id = self.process(borrower).engine.new_id();
-        self.handle(borrower, Event::Accepted(id, Ends { local, remote }));
-        self.handle(borrower, Event::Closed(id));
+        self.handle(borrower, EngineEvent::Accepted(id, Ends { local, remote }));
+        self.handle(borrower, EngineEvent::Closed(id));
         self.perform_actions(borrower);
         assert!(!self.nodes[borrower].listens_on(port), "node {borrower} keeps the port {port}");
     }
@@ -111,7 +111,7 @@ impl Cluster {
             }
             Task::Store(job) => {
                 let stored = self.store(at, &job, wall);
-                self.handle(at, Event::Stored(job, stored));
+                self.handle(at, EngineEvent::Stored(job, stored));
             }
             Task::Write { is_shared } => {
                 let nanos = (now.as_nanos() as u64).to_be_bytes();
@@ -124,13 +124,16 @@ impl Cluster {
                 let client = (at, process.number);
                 let socket = self.open(id, ends, [client, server]);
                 self.process(at).sockets.insert(id, Some(socket));
-                self.handle(at, Event::Connected(id, ends));
+                self.handle(at, EngineEvent::Connected(id, ends));
             }
             Task::Retry(id, to) if process.sockets.contains_key(&id) => self.connect(at, id, to),
             Task::Connected(..) | Task::Retry(..) => {}
             Task::Refused(id) => {
                 process.sockets.remove(&id);
-                self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));
+                self.handle(
+                    at,
+                    EngineEvent::ConnectFailed(id, ErrorKind::ConnectionRefused.into()),
+                );
             }
             Task::Knock(from, ring) => self.answer_knock(at, from, ring),
             Task::Mapped(ring) if process.ring.as_ref().is_some_and(|it| it.0 == ring.0) => {}
@@ -140,23 +143,23 @@ impl Cluster {
             }
             Task::Bell => {
                 process.is_rung = false;
-                self.handle(at, Event::Rung);
+                self.handle(at, EngineEvent::Rung);
                 self.begin_turn(at);
             }
             Task::Drained => {
                 process.is_draining = false;
-                self.handle(at, Event::Drained);
+                self.handle(at, EngineEvent::Drained);
                 // The other nodes of the machine have their turns first.
                 self.process(at).paused_until = self.use_processor(at);
             }
-            Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
+            Task::Unblocked(id) => self.handle(at, EngineEvent::Unblocked(id)),
             Task::LookedUp(seed) => {
                 let mut addresses = self.seed_addresses();
                 if matches!(seed, Seed::Name(_, ANY_PORT)) {
                     addresses.iter_mut().for_each(|address| address.set_port(ANY_PORT));
                 }
                 let seeds = addresses.into_iter().map(Seed::Address).collect();
-                self.handle(at, Event::LookedUp(seed, Found { seeds, ..Found::default() }));
+                self.handle(at, EngineEvent::LookedUp(seed, Found { seeds, ..Found::default() }));
             }
         }
         self.perform_actions(at);
@@ -201,10 +204,10 @@ impl Cluster {
                 let id = self.process(at).engine.new_id();
                 self.process(at).sockets.insert(id, Some((socket.0, 1)));
                 self.connections.entry(socket.0).and_modify(|sides| sides[1].id = Some(id));
-                self.handle(at, Event::Accepted(id, ends));
+                self.handle(at, EngineEvent::Accepted(id, ends));
             }
-            (Segment::Data(bytes), Some(id)) => self.handle(at, Event::Received(id, &bytes)),
-            (Segment::Close, Some(id)) => self.handle(at, Event::Closed(id)),
+            (Segment::Data(bytes), Some(id)) => self.handle(at, EngineEvent::Received(id, &bytes)),
+            (Segment::Close, Some(id)) => self.handle(at, EngineEvent::Closed(id)),
             (_, None) => {}
         }
         self.perform_actions(at);
@@ -213,12 +216,13 @@ impl Cluster {
     /// A driver that wakes up first looks at the ring.
     fn begin_turn(&mut self, at: usize) {
         if !std::mem::replace(&mut self.process(at).is_draining, true) {
-            self.call(at, |engine, now| engine.handle(Event::Rung, now)).expect("an open host");
+            self.call(at, |engine, now| engine.handle(EngineEvent::Rung, now))
+                .expect("an open host");
             self.schedule_task(TURN, at, Task::Drained);
         }
     }
 
-    pub(super) fn handle(&mut self, at: usize, event: Event<'_>) {
+    pub(super) fn handle(&mut self, at: usize, event: EngineEvent<'_>) {
         self.use_processor(at);
         self.call(at, |engine, now| engine.handle(event, now)).expect("an open host");
     }
@@ -237,9 +241,9 @@ impl Cluster {
     /// Passes the program's requests to the engine.
     pub(super) fn wake(&mut self, at: usize) {
         self.begin_turn(at);
-        self.handle(at, Event::Woken);
+        self.handle(at, EngineEvent::Woken);
         for request in self.process(at).mailbox.take_requests() {
-            self.handle(at, Event::Requested(request));
+            self.handle(at, EngineEvent::Requested(request));
         }
         self.perform_actions(at);
     }
@@ -265,7 +269,7 @@ impl Cluster {
             if !is_awaited {
                 break;
             }
-            self.handle(at, Event::Woken);
+            self.handle(at, EngineEvent::Woken);
         }
         self.ring_bells(at);
         self.check_wait(at);
@@ -289,7 +293,7 @@ impl Cluster {
                 let parts = bytes.chunks(self.network.packet_len(from, to));
                 let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
                 if sent.last() == Some(true) {
-                    self.handle(at, Event::Blocked(id));
+                    self.handle(at, EngineEvent::Blocked(id));
                 }
             }
             Action::Ring(step) => {
@@ -308,7 +312,7 @@ impl Cluster {
             }
             Action::Verify(ip) => {
                 if self.network.local_ip(self.nodes[at].machine, ip) != ip {
-                    self.handle(at, Event::AddressGone(ip));
+                    self.handle(at, EngineEvent::AddressGone(ip));
                 }
             }
             Action::Borrow(ports) => {
@@ -316,7 +320,7 @@ impl Cluster {
                 let is_free = |port: &u16| !siblings.iter().any(|it| it.listens_on(*port));
                 if let Some(port) = ports.into_iter().find(is_free) {
                     self.process(at).borrowed_port = Some(port);
-                    self.handle(at, Event::Borrowed(port));
+                    self.handle(at, EngineEvent::Borrowed(port));
                 }
             }
             Action::GiveBack => self.process(at).borrowed_port = None,

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 
 use plasmid_core::internal::Invitation;
 
-use crate::node::engine::io::{Event, RingStep, Setback};
+use crate::node::engine::io::{EngineEvent, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::process::SharedRing;
@@ -23,16 +23,20 @@ impl Cluster {
     }
 
     /// A simulated door has the index of its node as the name.
-    pub(super) fn take_ring_step(&mut self, at: usize, step: RingStep) -> Option<Event<'static>> {
+    pub(super) fn take_ring_step(
+        &mut self,
+        at: usize,
+        step: RingStep,
+    ) -> Option<EngineEvent<'static>> {
         match step {
             RingStep::Leave => self.set_ring(at, None),
             _ if self.nodes[at].is_confined => {
                 let error = ErrorKind::PermissionDenied.into();
-                return Some(Event::RingFailed(Setback::Refusal, error));
+                return Some(EngineEvent::RingFailed(Setback::Refusal, error));
             }
             _ if !self.nodes[at].setbacks.is_empty() => {
                 let setback = self.nodes[at].setbacks.pop()?;
-                return Some(Event::RingFailed(setback, ErrorKind::QuotaExceeded.into()));
+                return Some(EngineEvent::RingFailed(setback, ErrorKind::QuotaExceeded.into()));
             }
             RingStep::Create { is_forced: false }
                 if self.on_machine(self.nodes[at].machine).any(|it| self.ring(it).is_some()) => {}
@@ -56,11 +60,14 @@ impl Cluster {
         }
     }
 
-    pub(super) fn enter_ring(&mut self, at: usize, ring: SharedRing) -> Event<'static> {
+    pub(super) fn enter_ring(&mut self, at: usize, ring: SharedRing) -> EngineEvent<'static> {
         let (number, memory) = (ring.0, Arc::clone(&ring.1));
         self.set_ring(at, Some(ring));
         let bells = self.nodes[at].process.as_ref().expect("a running node").bells.0.clone();
-        Event::RingMapped(Memory::Simulated(memory, bells), Invitation::new(number, at as u64, 0))
+        EngineEvent::RingMapped(
+            Memory::Simulated(memory, bells),
+            Invitation::new(number, at as u64, 0),
+        )
     }
 
     /// Whether the node's engine or its program waits for the writes of its siblings.

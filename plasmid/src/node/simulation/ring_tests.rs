@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crate::node::engine::io::{Event, Setback};
+use crate::node::engine::io::{EngineEvent, Setback};
 use crate::node::seeds::Seed;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
@@ -296,7 +296,7 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
             cluster.write_flag(0, key, len);
             cluster.perform_actions(0);
         }
-        cluster.handle(1, Event::Received(usize::MAX, &[]));
+        cluster.handle(1, EngineEvent::Received(usize::MAX, &[]));
         let has_key = |host: &plasmid_core::Host| host.view().get_shared(key.as_bytes()).is_some();
         assert_eq!(cluster.host(1).expect("a running node").lock().read(has_key), Ok(is_read));
         assert!(cluster.has_flag(1, key));

@@ -7,13 +7,13 @@ use plasmid_core::persist;
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::data_dir::place::{DAMAGED, KEYS, Place, has_keys, io_error};
+use crate::store::data_dir::place::{DAMAGED, Directory, KEYS, has_keys, io_error};
 use crate::store::keys_file::{Frames, has_empty_frame};
 use crate::sys::file_system::{Access, File, FileSystem, Kind, with_suffix};
 
 /// What a look at the other files has found.
 #[derive(Debug, Default)]
-pub(crate) struct Findings {
+pub(crate) struct MergeFindings {
     /// The troubles that last until somebody acts.
     pub(crate) problems: Vec<String>,
     /// The troubles that are over, and are told once.
@@ -36,7 +36,7 @@ pub(super) struct Merge {
     /// The files of ended processes. Their claims keep other processes from merging them too.
     orphans: Vec<Other>,
     pub(super) other_processes: OtherProcesses,
-    pub(super) findings: Findings,
+    pub(super) findings: MergeFindings,
     /// Whether a file is damaged or unreadable.
     pub(super) may_lack_writes: bool,
 }
@@ -53,7 +53,7 @@ struct Other {
 impl Merge {
     /// Adds the keys of all files to `host`. Fails only if the host does, or if the process lacks
     /// resources.
-    pub(super) fn all(place: &Place, host: &Lock) -> Result<Merge, Error> {
+    pub(super) fn all(place: &Directory, host: &Lock) -> Result<Merge, Error> {
         'listing: loop {
             let (mut merge, mut others) = (Merge::default(), Vec::new());
             for path in place.list()? {
@@ -70,7 +70,11 @@ impl Merge {
     }
 
     /// Like [`all`](Merge::all), for the files of ended processes. `own` is this process's file.
-    pub(super) fn orphans(place: &Place, own: Option<&Path>, host: &Lock) -> Result<Merge, Error> {
+    pub(super) fn orphans(
+        place: &Directory,
+        own: Option<&Path>,
+        host: &Lock,
+    ) -> Result<Merge, Error> {
         let (mut merge, mut others) = (Merge::default(), Vec::new());
         for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
             match merge.open(&*place.fs, path) {
@@ -234,7 +238,7 @@ impl Other {
 }
 
 /// Gives the files new names if no process uses them, so that a restored copy replaces none.
-pub(super) fn rename_unused(place: &Place) -> Option<()> {
+pub(super) fn rename_unused(place: &Directory) -> Option<()> {
     let mut unused = Vec::new();
     // Of several processes that close at once, only one gets the first file.
     for path in place.list_with(&[KEYS]).ok()? {

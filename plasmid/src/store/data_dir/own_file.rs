@@ -10,7 +10,7 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::data_dir::place::{KEYS, NEW, Place, has_keys};
+use crate::store::data_dir::place::{Directory, KEYS, NEW, has_keys};
 use crate::store::data_dir::space::{Space, may_stay};
 use crate::store::keys_file;
 use crate::sys::file_system::{OpenFile, with_suffix};
@@ -30,7 +30,7 @@ pub(super) enum Limits {
 
 #[derive(Debug)]
 pub(super) struct OwnFile {
-    place: Arc<Place>,
+    place: Arc<Directory>,
     file: Arc<dyn OpenFile>,
     path: PathBuf,
     /// The file has all changes up to here. `None` if it takes no more, and must be replaced.
@@ -45,7 +45,11 @@ impl OwnFile {
     /// Creates an unfinished file with all shared keys of `host`, and waits until they are on the
     /// disk. It is to take the place of files with `replaced` bytes. Other processes do not read it
     /// before [`finish`](OwnFile::finish).
-    pub(super) fn create(place: &Arc<Place>, host: &Lock, replaced: u64) -> Result<OwnFile, Error> {
+    pub(super) fn create(
+        place: &Arc<Directory>,
+        host: &Lock,
+        replaced: u64,
+    ) -> Result<OwnFile, Error> {
         let failed = |error| place.error("write to", &error);
         let (position, view) =
             host.write(|host| (SharedPosition::now(host), persist::stored_view(host)))?;

@@ -23,20 +23,20 @@ const MAX_QUEUE_MS: u32 = 1000;
 const KEPT_BY_EXT4: u64 = 16 << 20;
 
 #[derive(Debug)]
-pub(super) struct Place {
+pub(super) struct Directory {
     pub(super) fs: Arc<dyn FileSystem>,
     pub(super) path: PathBuf,
     /// The start of the names of this cluster's files. Clusters can share a directory.
     prefix: String,
 }
 
-impl Place {
+impl Directory {
     /// Creates the directory if necessary.
     pub(super) fn create(
         fs: Arc<dyn FileSystem>,
         path: &Path,
         cluster_hash: u64,
-    ) -> Result<Place, Error> {
+    ) -> Result<Directory, Error> {
         let failed = |error: io::Error| match error.kind() {
             ErrorKind::AlreadyExists => io_error(path, "open", &ErrorKind::NotADirectory.into()),
             _ => io_error(path, "create", &error),
@@ -46,7 +46,7 @@ impl Place {
         }
         let path = fs.resolve(path).map_err(failed)?;
         fs.create_dir_all(&path).map_err(failed)?;
-        Ok(Place { fs, path, prefix: format!("{cluster_hash:016x}-") })
+        Ok(Directory { fs, path, prefix: format!("{cluster_hash:016x}-") })
     }
 
     pub(super) fn exists(&self) -> bool {

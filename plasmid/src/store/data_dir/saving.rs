@@ -3,7 +3,7 @@
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::data_dir::own_file::{Limits, OwnFile};
-use crate::store::data_dir::place::Place;
+use crate::store::data_dir::place::Directory;
 use crate::store::data_dir::slot_file::SlotFile;
 
 /// The files of this process, and whether they have all its writes.
@@ -38,7 +38,7 @@ impl Saving {
     pub(super) fn append(
         &mut self,
         limits: Limits,
-        place: &Place,
+        place: &Directory,
         host: &Lock,
     ) -> Result<bool, Error> {
         let Some(file) = &mut self.file else { return Ok(false) };
@@ -56,7 +56,7 @@ impl Saving {
     }
 
     /// Records that the file has all changes of the host.
-    pub(super) fn on_saved(&mut self, place: &Place) {
+    pub(super) fn on_saved(&mut self, place: &Directory) {
         self.failure = None;
         self.write_note(place);
     }
@@ -72,7 +72,7 @@ impl Saving {
     }
 
     /// Lets the next process continue the slot, unless a save has failed.
-    pub(super) fn write_note(&mut self, place: &Place) {
+    pub(super) fn write_note(&mut self, place: &Directory) {
         if let (Some(slot), Some(file), None) = (&mut self.slot, &self.file, &self.failure) {
             slot.write_note(place, file);
         }

@@ -17,7 +17,7 @@ use plasmid_core::persist;
 
 use crate::lock::Lock;
 use crate::store::data_dir::own_file::OwnFile;
-use crate::store::data_dir::place::{Place, SLOT};
+use crate::store::data_dir::place::{Directory, SLOT};
 use crate::store::slot::Note;
 use crate::sys::file_system::{Access, File};
 
@@ -30,7 +30,7 @@ pub(super) struct FoundSlots {
 }
 
 impl FoundSlots {
-    pub(super) fn find(place: &Place) -> FoundSlots {
+    pub(super) fn find(place: &Directory) -> FoundSlots {
         let mut found = FoundSlots { free: None, notes: Vec::new() };
         let mut paths = place.list_with(&[SLOT]).unwrap_or_default();
         // The slot that was used last has the most shares to continue.
@@ -54,7 +54,7 @@ impl FoundSlots {
     /// Ends the slots whose last write is not in the directory, which `host` has just read. Later,
     /// a peer could bring that write without the earlier ones. If a file of keys is damaged or
     /// unreadable, any write may be missing, so this ends all slots.
-    pub(super) fn end_incomplete(&self, place: &Place, host: &Lock, is_damaged: bool) {
+    pub(super) fn end_incomplete(&self, place: &Directory, host: &Lock, is_damaged: bool) {
         for (note, path) in &self.notes {
             if !has_last_write(host, note) {
                 let _ = place.fs.remove(path);
@@ -66,7 +66,7 @@ impl FoundSlots {
     }
 
     /// Deletes the claimed file. Returns its note, if this process may continue that slot.
-    pub(super) fn take(self, place: &Place, host: &Lock) -> Option<Note> {
+    pub(super) fn take(self, place: &Directory, host: &Lock) -> Option<Note> {
         let (file, path) = self.free?;
         let (fs, note) = (&*place.fs, Note::read(&*file));
         let note = note.filter(|note| note.may_continue(fs, &*file, has_last_write(host, note)));
@@ -84,7 +84,7 @@ fn has_last_write(host: &Lock, note: &Note) -> bool {
 }
 
 /// Ends all slots. A running process keeps its own, and soon creates its file again.
-pub(super) fn end_all(place: &Place) {
+pub(super) fn end_all(place: &Directory) {
     for path in place.list_with(&[SLOT]).unwrap_or_default() {
         let _ = place.fs.remove(&path);
     }
@@ -102,7 +102,7 @@ pub(super) struct SlotFile {
 
 impl SlotFile {
     /// Creates a file that has no note yet, and waits for the disk.
-    pub(super) fn create(place: &Place, predecessor: Option<Note>) -> Option<SlotFile> {
+    pub(super) fn create(place: &Directory, predecessor: Option<Note>) -> Option<SlotFile> {
         let (file, path) = place.create_and_claim(SLOT).ok()?;
         // No power cut may bring the file of the predecessor back.
         let synced = file.sync_name(&place.path);
@@ -119,7 +119,7 @@ impl SlotFile {
     ///
     /// If `keys` is deleted, a starting process [ends](FoundSlots::end_incomplete) the slot, but
     /// only if it finds a note. So a file without a note gets one only while `keys` is in place.
-    pub(super) fn write_note(&mut self, place: &Place, keys: &OwnFile) {
+    pub(super) fn write_note(&mut self, place: &Directory, keys: &OwnFile) {
         if let Some((key, version)) = keys.last_write() {
             self.note.last_write = [key, version, 0];
         }
@@ -134,7 +134,7 @@ impl SlotFile {
     }
 
     /// Whether another process has deleted or moved the file.
-    pub(super) fn is_gone(&self, place: &Place) -> bool {
+    pub(super) fn is_gone(&self, place: &Directory) -> bool {
         !self.file.is_at(&*place.fs, &self.path)
     }
 }

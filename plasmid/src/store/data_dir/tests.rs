@@ -10,7 +10,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{Config, Process};
 
-use super::{DataDir, Findings};
+use super::{DataDir, MergeFindings};
 use crate::host::Host;
 use crate::store::keys_file;
 use crate::sys::Instant;
@@ -23,7 +23,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// Dropping a worker is what `kill -9` does to it.
 struct Worker {
     host: Host,
-    findings: Findings,
+    findings: MergeFindings,
 }
 
 impl Worker {
@@ -45,7 +45,7 @@ impl Worker {
         self.host.node_parts().data_dir().expect("a directory")
     }
 
-    fn maintain(&self) -> Findings {
+    fn maintain(&self) -> MergeFindings {
         self.dir().maintain(self.host.lock()).expect("a working disk")
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY, TICK};
 
 /// The delay before calling a node again that had too many connections, in units of
@@ -124,7 +124,7 @@ impl History {
     /// Returns the best address of a member that is due for a call.
     pub(super) fn due_address(
         &self,
-        member: &Member,
+        member: &RosterEntry,
         has_peers: bool,
         now: Duration,
     ) -> Option<SocketAddr> {
@@ -143,13 +143,13 @@ impl History {
     /// The member's addresses, except those that last failed or led to a different node.
     pub(super) fn viable<'a>(
         &'a self,
-        member: &'a Member,
+        member: &'a RosterEntry,
     ) -> impl Iterator<Item = SocketAddr> + 'a {
         let is_own = |at: SocketAddr| self.member(at).is_none_or(|id| id == member.id);
         member.addresses.iter().copied().filter(move |at| self.failures(*at) == 0 && is_own(*at))
     }
 
-    pub(super) fn has_answered(&self, member: &Member) -> bool {
+    pub(super) fn has_answered(&self, member: &RosterEntry) -> bool {
         member.addresses.iter().any(|at| self.member(*at) == Some(&member.id))
     }
 
@@ -178,7 +178,7 @@ impl History {
     }
 
     /// Forgets the results for a previous owner of a member's addresses. That can be this node.
-    pub(super) fn on_published(&mut self, member: &Member) {
+    pub(super) fn on_published(&mut self, member: &RosterEntry) {
         for address in &member.addresses {
             let Some(attempts) = self.all.get_mut(address) else { continue };
             attempts.failures = 0;
@@ -195,7 +195,7 @@ impl History {
     }
 
     /// Ends the backoff of the addresses at which the member has answered before.
-    pub(super) fn retry(&mut self, member: &Member) {
+    pub(super) fn retry(&mut self, member: &RosterEntry) {
         for &address in &member.addresses {
             let is_open =
                 matches!(self.outcome(address), Some(Outcome::Full { .. } | Outcome::Own));

@@ -9,7 +9,7 @@ use fastrand::Rng;
 use plasmid_core::MemberState;
 
 use crate::node::engine::discovery::history::History;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 
 /// The number of nodes that keep calling one failed member.
 const CALLERS: usize = 4;
@@ -57,7 +57,7 @@ impl Lost {
     /// the former members. The group is chosen at random.
     pub(super) fn next_unreachable<'a>(
         &self,
-        members: impl Iterator<Item = &'a Member>,
+        members: impl Iterator<Item = &'a RosterEntry>,
         history: &History,
         rng: &mut Rng,
     ) -> Option<SocketAddr> {
@@ -70,7 +70,7 @@ impl Lost {
 }
 
 /// The failed members, most recent first.
-pub(super) fn failed(roster: &Roster) -> Vec<&Member> {
+pub(super) fn failed(roster: &Roster) -> Vec<&RosterEntry> {
     let mut all =
         Vec::from_iter(roster.members().iter().filter(|it| it.state == MemberState::Failed));
     all.sort_by_key(|member| Reverse(member.state_at));

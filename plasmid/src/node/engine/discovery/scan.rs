@@ -10,7 +10,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::history::{History, Outcome};
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::PROMPT;
 
 /// The maximum number of calls at a time. Each takes a descriptor that the program may need.
@@ -118,6 +118,6 @@ impl Scan {
 }
 
 /// The ports that a member publishes, on 127.0.0.1.
-fn on_loopback(member: &Member) -> impl Iterator<Item = SocketAddr> {
+fn on_loopback(member: &RosterEntry) -> impl Iterator<Item = SocketAddr> {
     member.addresses.iter().map(|at| (Ipv4Addr::LOCALHOST, at.port()).into())
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::history::{History, Outcome};
 use crate::node::engine::links::link::CloseReason;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY};
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, first_address, ports};
 
@@ -199,7 +199,12 @@ impl Seeds {
     }
 
     /// Whether a seed leads to the process with this id, which may be a `member`.
-    pub(super) fn lead_to(&self, id: &[u8], member: Option<&Member>, history: &History) -> bool {
+    pub(super) fn lead_to(
+        &self,
+        id: &[u8],
+        member: Option<&RosterEntry>,
+        history: &History,
+    ) -> bool {
         let addresses = member.map_or(&[][..], |member| &member.addresses);
         self.addresses().any(|at| history.member(at) == Some(id) || addresses.contains(&at))
     }

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
-use crate::node::engine::membership::position::{CLUSTER, MACHINE, Position, ZONE};
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::position::{CLUSTER, LayoutPosition, MACHINE, ZONE};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 
 /// The maximum size of a group.
 const MAX_GROUP: usize = 32;
@@ -43,12 +43,12 @@ struct Rank {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Seat {
     rank: Rank,
-    position: Position,
+    position: LayoutPosition,
     shares_memory: bool,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Plan {
+pub(super) struct LayoutPlan {
     /// The live members, sorted by position. This node is missing if it is not a member.
     seats: Vec<Seat>,
     own: Seat,
@@ -69,7 +69,7 @@ pub(super) struct Plan {
     pub(super) is_eldest: bool,
 }
 
-impl Plan {
+impl LayoutPlan {
     /// Recomputes the plan from the current members. Returns whether the plan has changed.
     pub(super) fn update(&mut self, roster: &Roster, is_settled: bool) -> bool {
         let short = roster.short();
@@ -83,7 +83,7 @@ impl Plan {
         let visitor = Seat { rank: visitor, position: roster.position(), shares_memory: false };
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
-        let has_earlier_node = roster.up().any(Member::is_earlier_node);
+        let has_earlier_node = roster.up().any(RosterEntry::is_earlier_node);
         let siblings = roster.members().iter().filter(|it| it.is_sibling && !it.card.is_stopped);
         let mut sharers = siblings.filter(|it| it.card.place.shares_memory).peekable();
         let has_sharer = sharers.peek().is_some();
@@ -95,7 +95,14 @@ impl Plan {
         if seats == self.seats && own == self.own && flags == before {
             return false;
         }
-        *self = Plan { seats, own, has_earlier_node, has_sharer, is_eldest, ..Plan::default() };
+        *self = LayoutPlan {
+            seats,
+            own,
+            has_earlier_node,
+            has_sharer,
+            is_eldest,
+            ..LayoutPlan::default()
+        };
         self.order_relays();
         true
     }
@@ -224,7 +231,7 @@ impl Seat {
 fn seats(roster: &Roster) -> Vec<Seat> {
     let members = roster.successors().chain(roster.own());
     let live = members.filter(|it| it.is_up() && it.takes_part() && !it.card.is_stopped);
-    let seat = |it: &Member| Seat {
+    let seat = |it: &RosterEntry| Seat {
         rank: rank(it),
         position: it.position,
         shares_memory: it.card.place.shares_memory,
@@ -234,8 +241,8 @@ fn seats(roster: &Roster) -> Vec<Seat> {
     seats
 }
 
-fn rank(member: &Member) -> Rank {
-    let Member { ref card, generation, short, .. } = *member;
+fn rank(member: &RosterEntry) -> Rank {
+    let RosterEntry { ref card, generation, short, .. } = *member;
     let reach = match card.addresses.first() {
         None => Reach::Nowhere,
         Some(address) if address.ip().is_loopback() => Reach::OwnMachine,

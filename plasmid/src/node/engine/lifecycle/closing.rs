@@ -29,7 +29,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
-use crate::node::engine::lifecycle::closing::outlook::{Outlook, Peers, Stake, View};
+use crate::node::engine::lifecycle::closing::outlook::{ClosingView, Outlook, PeerOutlook, Stake};
 use crate::node::engine::times::{GRACE, HAND_OVER};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::Quorum;
@@ -38,7 +38,7 @@ use crate::wait::seen::WaitSeen;
 const MAX_EXTENSIONS: u32 = 4;
 
 #[derive(Debug, Default)]
-enum State {
+enum ClosingState {
     #[default]
     Running,
     /// A sender of messages stores its last changes.
@@ -57,7 +57,7 @@ enum State {
 
 #[derive(Debug, Default)]
 pub(crate) struct Closing {
-    state: State,
+    state: ClosingState,
     /// The number of the storage request that covers the node's last changes.
     store: u64,
     /// The longest wait for peers, if the program has set one.
@@ -67,11 +67,11 @@ pub(crate) struct Closing {
 
 impl Closing {
     pub(crate) const fn has_begun(&self) -> bool {
-        !matches!(self.state, State::Running)
+        !matches!(self.state, ClosingState::Running)
     }
 
     pub(crate) const fn is_over(&self) -> bool {
-        matches!(self.state, State::Over)
+        matches!(self.state, ClosingState::Over)
     }
 
     pub(crate) fn next_at(&self) -> Duration {
@@ -97,7 +97,7 @@ impl Closing {
             if is_sender {
                 cx.host.lock().write(plasmid_core::Host::end_messages)?;
             }
-            self.state = if is_sender { State::Storing } else { depart(0, cx) };
+            self.state = if is_sender { ClosingState::Storing } else { depart(0, cx) };
             cx.ask(Command::Store);
         }
         self.next_at = Some(Duration::ZERO);
@@ -107,18 +107,20 @@ impl Closing {
     /// Takes the next step. Returns how closing has gone, once it is done.
     pub(crate) fn poll(
         &mut self,
-        view: View<'_>,
+        view: ClosingView<'_>,
         cx: &mut Context,
     ) -> Result<Option<Ending>, Error> {
         self.next_at = None;
         match self.state {
-            State::Running | State::Over => {}
+            ClosingState::Running | ClosingState::Over => {}
             // Peers cannot get the last changes before they are stored.
-            State::Storing | State::Departing { .. } if cx.storage.result(self.store).is_none() => {
-            }
-            State::Storing => self
-                .enter(State::Delivering(Wait::begin(Quorum::default().all_peers(), 0, cx)?), cx),
-            State::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
+            ClosingState::Storing | ClosingState::Departing { .. }
+                if cx.storage.result(self.store).is_none() => {}
+            ClosingState::Storing => self.enter(
+                ClosingState::Delivering(Wait::begin(Quorum::default().all_peers(), 0, cx)?),
+                cx,
+            ),
+            ClosingState::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
                 Continue(at) => self.next_at = Some(at),
                 Break(_) => {
                     if wait.seen.confirmations()?.is_met() {
@@ -128,10 +130,11 @@ impl Closing {
                     self.enter(departing, cx);
                 }
             },
-            State::Departing { extensions } => {
-                self.enter(State::HandingOver(Wait::begin(Quorum::default(), extensions, cx)?), cx)
-            }
-            State::HandingOver(ref mut wait) => match wait.poll(self.timeout, view, cx)? {
+            ClosingState::Departing { extensions } => self.enter(
+                ClosingState::HandingOver(Wait::begin(Quorum::default(), extensions, cx)?),
+                cx,
+            ),
+            ClosingState::HandingOver(ref mut wait) => match wait.poll(self.timeout, view, cx)? {
                 Continue(at) => self.next_at = Some(at),
                 Break(outlook) => {
                     return outlook.ending(&wait.seen, self.store, view, cx).map(Some);
@@ -143,18 +146,18 @@ impl Closing {
 
     /// Records that the engine has sent its last bytes.
     pub(crate) fn end(&mut self) {
-        self.state = State::Over;
+        self.state = ClosingState::Over;
     }
 
     /// Switches to `state`, and asks to be polled again at once.
-    fn enter(&mut self, state: State, cx: &Context) {
+    fn enter(&mut self, state: ClosingState, cx: &Context) {
         (self.state, self.next_at) = (state, Some(cx.now));
     }
 }
 
-fn depart(extensions: u32, cx: &mut Context) -> State {
+fn depart(extensions: u32, cx: &mut Context) -> ClosingState {
     cx.ask(Command::Depart);
-    State::Departing { extensions }
+    ClosingState::Departing { extensions }
 }
 
 /// A wait for receipts.
@@ -175,7 +178,7 @@ impl Wait {
     fn poll(
         &mut self,
         timeout: Option<Duration>,
-        view: View<'_>,
+        view: ClosingView<'_>,
         cx: &mut Context,
     ) -> Result<ControlFlow<Outlook, Duration>, Error> {
         let outlook = Outlook::new(&self.seen, view, cx)?;
@@ -183,7 +186,7 @@ impl Wait {
             self.seen = ask_peers(cx.host, &self.seen.goal().quorum)?;
             return Ok(Continue(cx.now));
         }
-        if outlook.peers == Peers::Parting {
+        if outlook.peers == PeerOutlook::Parting {
             // `seen` asks only peers that stay, so compare states with the leaving ones here.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
@@ -196,15 +199,15 @@ impl Wait {
         });
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
-            Peers::Silent | Peers::AnsweredNearby => patience,
+            PeerOutlook::Silent | PeerOutlook::AnsweredNearby => patience,
             // A slow end delays a restart, and the disk keeps the writes. So the time to find the
             // cluster counts from the start of the node, not from the start of this wait.
             _ if is_searching && timeout.is_none() && cx.storage.has_disk() => {
                 patience.saturating_sub(self.started_at).max(GRACE)
             }
             _ if is_searching => patience,
-            Peers::Parting => patience.min(GRACE),
-            Peers::Answered | Peers::Gone => Duration::ZERO,
+            PeerOutlook::Parting => patience.min(GRACE),
+            PeerOutlook::Answered | PeerOutlook::Gone => Duration::ZERO,
         });
         Ok(if cx.now < deadline { Continue(deadline) } else { Break(outlook) })
     }

@@ -36,7 +36,7 @@ use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Join, LinkId};
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
 use crate::node::engine::links::{Arrival, Links};
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{EAGER_RETRY, GIVE_UP, MAX_BREAK, MAX_SEARCH};
 use crate::node::status::Progress;
 
@@ -251,7 +251,7 @@ impl Search {
         // The next connection continues a download, and a sibling passes on what it has fetched.
         let has_recent_part = self.part.as_ref().is_some_and(|(at, _)| cx.now < *at + EAGER_RETRY);
         // A settled member's state can also come in a later round, or through a sibling.
-        let is_source = |it: &Member| {
+        let is_source = |it: &RosterEntry| {
             let is_running = it.state == MemberState::Alive && !discovery.is_refused_by(it);
             is_running && it.card.phase.is_settled()
         };
@@ -296,12 +296,12 @@ impl Search {
         let has_keys = cx.host.read(|host| host.view().shared_writes().next().is_some())?;
         let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
         // The cluster's state is on its way while a ready member has a connection.
-        let is_ready_peer = |it: &Member| it.card.phase == Phase::Ready && cx.is_linked(it);
+        let is_ready_peer = |it: &RosterEntry| it.card.phase == Phase::Ready && cx.is_linked(it);
         let is_overdue = self.started_at + MAX_SEARCH <= cx.now
             && (has_keys || discovery.has_answer_of_seed(cx))
             && sender.is_none()
             && !cx.roster.up().any(is_ready_peer);
-        let is_open = |it: &&Member| {
+        let is_open = |it: &&RosterEntry| {
             it.card.phase != Phase::Searched && (cx.is_linked(it) || !discovery.is_refused_by(it))
         };
         let has_searched = |id: &Vec<u8>| {

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
-use crate::node::engine::membership::position::Position;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::position::LayoutPosition;
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 
 /// The *covered* members: those to which a chain of `hears` lines leads.
 pub(super) struct Chain<'a> {
@@ -26,7 +26,7 @@ impl<'a> Chain<'a> {
     pub(super) fn extend(
         &mut self,
         first: impl IntoIterator<Item = Tag>,
-        counts: impl Fn(&Member) -> bool,
+        counts: impl Fn(&RosterEntry) -> bool,
     ) {
         let mut open = Vec::from_iter(first);
         while let Some(tag) = open.pop() {
@@ -37,7 +37,7 @@ impl<'a> Chain<'a> {
         }
     }
 
-    pub(super) fn covers(&self, member: &Member) -> bool {
+    pub(super) fn covers(&self, member: &RosterEntry) -> bool {
         self.is_covered[member.index]
     }
 
@@ -52,7 +52,7 @@ impl<'a> Chain<'a> {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Line {
     length: u128,
-    from: Position,
+    from: LayoutPosition,
     to: usize,
 }
 
@@ -61,7 +61,7 @@ struct Line {
 /// The length of a line is the distance between its two positions. A dropped line always leaves
 /// shorter ones in its place, so all nodes can drop theirs at the same time.
 pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec<Tag> {
-    let line = |from: Position, to: Tag| {
+    let line = |from: LayoutPosition, to: Tag| {
         let to = roster.get(to)?;
         Some(Reverse(Line { length: from.distance_to(to.position), from, to: to.index }))
     };
@@ -93,7 +93,7 @@ pub(super) struct Reports {
 impl Reports {
     /// Collects the reports of the members that are up. Silence counts only if the reporter
     /// `is_covered`, because any other one may be deaf itself.
-    pub(super) fn new(roster: &Roster, is_covered: impl Fn(&Member) -> bool) -> Self {
+    pub(super) fn new(roster: &Roster, is_covered: impl Fn(&RosterEntry) -> bool) -> Self {
         let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
         let mut add = |incarnation: Tag, cause: Cause| {
             let strongest = causes.entry(incarnation).or_insert(cause);
@@ -115,11 +115,11 @@ impl Reports {
         Reports { causes, lost }
     }
 
-    pub(super) fn about(&self, member: &Member) -> Option<Cause> {
+    pub(super) fn about(&self, member: &RosterEntry) -> Option<Cause> {
         self.causes.get(&member.incarnation).copied()
     }
 
-    pub(super) fn lost_lines(&self, member: &Member) -> usize {
+    pub(super) fn lost_lines(&self, member: &RosterEntry) -> usize {
         self.lost.get(&member.tag).copied().unwrap_or(0)
     }
 }
@@ -128,13 +128,13 @@ impl Reports {
 ///
 /// A path can drop large packets and still pass an answer. So a node refutes a report of its
 /// silence only if it has a chain to the reporter.
-pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
+pub(super) fn is_asked(roster: &Roster, own: &RosterEntry, hears: &[Tag]) -> bool {
     let chain = LazyCell::new(|| {
         let mut chain = Chain::new(roster);
         chain.extend(hears.iter().copied(), |_| true);
         chain
     });
-    let asks = |member: &Member| {
+    let asks = |member: &RosterEntry| {
         let lines = &member.card.liveness;
         let mut reports = lines.reports.iter().filter(|(_, about)| *about == own.incarnation);
         reports.any(|(cause, _)| *cause > Cause::Silent || chain.covers(member))
@@ -145,6 +145,6 @@ pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
 
 /// A line counts only for the current version. An older one has been answered, and a newer one must
 /// wait until this host has caught up.
-fn is_about(line: &LostMember, member: &Member) -> bool {
+fn is_about(line: &LostMember, member: &RosterEntry) -> bool {
     line.last == (member.generation, member.version) && line.id == member.id
 }

@@ -3,7 +3,7 @@
 //!
 //! The first row that fits applies. The durations are named in [`times`].
 //!
-//! | Row | [`Coverage`] | [`Stage`] | This node's [`Call`] | Time to answer |
+//! | Row | [`Coverage`] | [`Stage`] | This node's [`CallResult`] | Time to answer |
 //! |---|---|---|---|---|
 //! | 1 | uncovered | silent | any | the time for silence |
 //! | 2 | uncovered | any | accepted | the time for silence |
@@ -71,7 +71,7 @@ pub(super) enum Coverage {
 
 /// The result of this node's attempts to connect to the member's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Call {
+pub(super) enum CallResult {
     /// There was no attempt, or it has shown nothing.
     Unanswered,
     /// Some program keeps the connection open. That may be the member, frozen.
@@ -86,7 +86,7 @@ pub(super) enum Call {
 pub(super) struct Case {
     pub(super) coverage: Coverage,
     pub(super) stage: Stage,
-    pub(super) call: Call,
+    pub(super) call: CallResult,
     /// The start of the suspicion, or the last change of the coverage if that is later.
     pub(super) since: Duration,
     /// The time until which a program, such as a proxy, has kept a call open without an answer.
@@ -110,18 +110,18 @@ pub(super) fn deadline(case: Case) -> Duration {
     let if_closed = |closed_at| if_silent.min(start.max(closed_at) + times::AFTER_CLOSED);
     match (case.coverage, case.stage, case.call) {
         // Rows 1 and 2.
-        (Uncovered, Silent, _) | (Uncovered, _, Call::Accepted) => if_silent,
+        (Uncovered, Silent, _) | (Uncovered, _, CallResult::Accepted) => if_silent,
         // Row 3.
         (Uncovered, Closed { closed_at }, _) => if_closed(closed_at),
         // Row 4.
-        (Uncovered, Refused { closed_at, refused_at }, Call::Unanswered) => {
+        (Uncovered, Refused { closed_at, refused_at }, CallResult::Unanswered) => {
             if_closed(closed_at).min(start.max(refused_at) + times::AFTER_REFUSED)
         }
         // Rows 5 and 6.
         (
             Uncovered,
             Refused { closed_at, refused_at },
-            Call::Refused { round_trip, is_confirmed },
+            CallResult::Refused { round_trip, is_confirmed },
         ) => {
             let mut end = start.max(refused_at) + times::after_own_refusal(round_trip);
             if !is_confirmed {
@@ -130,12 +130,12 @@ pub(super) fn deadline(case: Case) -> Duration {
             if_closed(closed_at).min(end)
         }
         // Row 7.
-        (Covered, Refused { refused_at, .. }, Call::Refused { .. }) => {
+        (Covered, Refused { refused_at, .. }, CallResult::Refused { .. }) => {
             refused_at + times::AFTER_REFUSED
         }
         // Row 8.
         (Covered, Closed { closed_at } | Refused { closed_at, .. }, call)
-            if call != Call::Accepted && case.takes_part =>
+            if call != CallResult::Accepted && case.takes_part =>
         {
             closed_at.max(case.held_until) + times::AFTER_CLOSED
         }
@@ -160,7 +160,7 @@ mod tests {
         Case {
             coverage,
             stage,
-            call: Call::Unanswered,
+            call: CallResult::Unanswered,
             since: ms(0),
             held_until: ms(0),
             limit: Duration::MAX,
@@ -171,8 +171,8 @@ mod tests {
 
     #[test]
     fn each_case_has_the_deadline_of_its_row() {
-        let refused = |is_confirmed| Call::Refused { round_trip: ms(20), is_confirmed };
-        let calls = [Call::Accepted, Call::Unanswered, refused(false), refused(true)];
+        let refused = |is_confirmed| CallResult::Refused { round_trip: ms(20), is_confirmed };
+        let calls = [CallResult::Accepted, CallResult::Unanswered, refused(false), refused(true)];
         let (covered, uncovered) = (case(Covered, REFUSED), case(Uncovered, REFUSED));
         for (case, expected) in [
             (case(Uncovered, Stage::Silent), [7500; 4]),

@@ -12,7 +12,7 @@ use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::links::link::{CloseReason, Link};
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
 
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +49,7 @@ impl Trouble {
 
     /// Whether the member is an earlier release that was lost a moment ago. Its last updates can
     /// still arrive, and do not show that it lives.
-    pub(super) fn is_ending(&self, member: &Member, now: Duration) -> bool {
+    pub(super) fn is_ending(&self, member: &RosterEntry, now: Duration) -> bool {
         !member.takes_part() && self.loss.is_some_and(|loss| now < loss.at + RECENT / 2)
     }
 
@@ -193,7 +193,7 @@ impl Losses {
     /// Records that a call of `address` has not led to the member. It has taken `time`.
     pub(super) fn on_refused(
         &mut self,
-        member: &Member,
+        member: &RosterEntry,
         (address, time): (SocketAddr, Duration),
         cx: &Context,
     ) {

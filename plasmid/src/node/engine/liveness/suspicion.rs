@@ -15,9 +15,9 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::liveness::deadlines::{self, Call, Case, Coverage, Stage};
+use crate::node::engine::liveness::deadlines::{self, CallResult, Case, Coverage, Stage};
 use crate::node::engine::liveness::losses::Trouble;
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times;
 
 /// Probes start on this grid, so that many suspicions need few wakeups.
@@ -25,7 +25,7 @@ const GRID_MS: u64 = 50;
 
 /// The current evidence against a member.
 pub(super) struct Evidence<'a> {
-    pub(super) member: &'a Member,
+    pub(super) member: &'a RosterEntry,
     /// This node's last proof that the member receives, and the faults that it has seen since.
     pub(super) heard_at: Option<Duration>,
     pub(super) trouble: Trouble,
@@ -97,13 +97,13 @@ impl Suspicion {
     }
 
     /// Whether the member has been uncovered for so long that some node should watch it by now.
-    pub(super) fn is_late(&self, member: &Member, now: Duration) -> bool {
+    pub(super) fn is_late(&self, member: &RosterEntry, now: Duration) -> bool {
         self.coverage == Coverage::Uncovered
             && self.coverage_at + times::adoption(member.timeout()) <= now
     }
 
     /// Whether the member has refuted the report of a closed connection, but too late to count.
-    pub(super) fn is_refutation_stale(&self, member: &Member, now: Duration) -> bool {
+    pub(super) fn is_refutation_stale(&self, member: &RosterEntry, now: Duration) -> bool {
         let is_refuted = member.previous_incarnation() == Some(self.incarnation);
         is_refuted && self.stage != Stage::Silent && self.is_long_silence(now)
     }
@@ -192,19 +192,19 @@ impl Suspicion {
     }
 
     /// The result of this node's calls. A refusal counts from just before the suspicion on.
-    fn call(&self, evidence: &Evidence) -> Call {
+    fn call(&self, evidence: &Evidence) -> CallResult {
         match evidence.trouble.refusal {
             Some((at, round_trip)) if at + times::PROMPT >= self.since => {
                 let is_confirmed = evidence.reported == Some(Cause::Refused) || evidence.is_cut_off;
-                Call::Refused { round_trip, is_confirmed }
+                CallResult::Refused { round_trip, is_confirmed }
             }
-            _ if evidence.trouble.is_accepted => Call::Accepted,
-            _ => Call::Unanswered,
+            _ if evidence.trouble.is_accepted => CallResult::Accepted,
+            _ => CallResult::Unanswered,
         }
     }
 
     fn is_call_refused(&self, evidence: &Evidence) -> bool {
-        matches!(self.call(evidence), Call::Refused { .. })
+        matches!(self.call(evidence), CallResult::Refused { .. })
     }
 
     /// The time at which the member fails, if nothing happens. That is the deadline, or later if

@@ -14,7 +14,7 @@ use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::Chain;
 use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::liveness::suspicion::{Evidence, Suspicion};
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{self, Deadline};
 
 /// The maximum number of probes at a time. Each can take a descriptor.
@@ -22,10 +22,10 @@ const MAX_PROBES: usize = 192;
 
 /// The result of one call of `Suspicions::review`.
 #[derive(Default)]
-pub(super) struct Findings<'a> {
+pub(super) struct ReviewFindings<'a> {
     /// The members that have failed, each with the cause that this node's card goes on reporting.
     /// That is `None` if this node has not reported the member itself.
-    pub(super) failed: Vec<(&'a Member, Option<Cause>)>,
+    pub(super) failed: Vec<(&'a RosterEntry, Option<Cause>)>,
     /// The members to probe now.
     pub(super) probes: Vec<Tag>,
     /// The number of reported members that have turned out to be alive.
@@ -67,14 +67,14 @@ impl Suspicions {
     }
 
     /// Returns the suspicion of a member's current incarnation, which begins now if there is none.
-    pub(super) fn open(&mut self, member: &Member, now: Duration) -> &mut Suspicion {
+    pub(super) fn open(&mut self, member: &RosterEntry, now: Duration) -> &mut Suspicion {
         let new = Suspicion::new(member.incarnation, self.rng.f64(), now);
         let old = self.all.remove(&member.tag).filter(|it| it.incarnation == member.incarnation);
         self.all.entry(member.tag).or_insert(old.unwrap_or(new))
     }
 
     /// Makes a suspicion concern a later incarnation of its member.
-    pub(super) fn carry_over(&mut self, member: &Member) {
+    pub(super) fn carry_over(&mut self, member: &RosterEntry) {
         self.all.entry(member.tag).and_modify(|it| it.incarnation = member.incarnation);
     }
 
@@ -95,10 +95,10 @@ impl Suspicions {
         is_cut_off: bool,
         deadline: &mut Deadline,
         cx: &Context<'a>,
-    ) -> Findings<'a> {
+    ) -> ReviewFindings<'a> {
         let Context { roster, now, .. } = *cx;
         let mut before = std::mem::take(&mut self.all);
-        let mut found = Findings::default();
+        let mut found = ReviewFindings::default();
         let mut due = Vec::new();
         let mut running = 0;
         let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
@@ -181,7 +181,7 @@ impl Suspicions {
 }
 
 /// Whether a member is on another machine, and hears only nodes of that machine.
-fn hears_only_its_machine(member: &Member, roster: &Roster) -> bool {
+fn hears_only_its_machine(member: &RosterEntry, roster: &Roster) -> bool {
     let is_beside =
         |tag: &Tag| roster.get(*tag).is_some_and(|it| it.position.is_beside(member.position));
     !member.is_sibling && member.card.liveness.hears.iter().all(is_beside)

@@ -11,7 +11,7 @@ use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::suspicions::Suspicions;
 use crate::node::engine::liveness::verdicts::{Verdicts, WITNESSES};
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::{AFTER_CLOSED, BURST, MAX_PATIENCE};
 
 /// Lists the failed and suspected incarnations for a peer, each with the milliseconds that it has
@@ -61,7 +61,7 @@ impl Transfer {
         &mut self,
         reports: &Reports,
         cx: &Context<'a>,
-    ) -> Vec<(&'a Member, Taken)> {
+    ) -> Vec<(&'a RosterEntry, Taken)> {
         let Context { roster, now, .. } = *cx;
         let is_settled = cx.phase.is_settled();
         if is_settled && self.deadlines.is_empty() {
@@ -69,7 +69,7 @@ impl Transfer {
         }
         // Find the members that some peer hears: after a partition, both sides accuse live members.
         let mut chain = Chain::new(roster);
-        chain.extend(cx.peers().map(|it| it.tag), Member::is_up);
+        chain.extend(cx.peers().map(|it| it.tag), RosterEntry::is_up);
         let witnesses = WITNESSES.min(roster.up_count().saturating_sub(1)).max(1);
         // A newcomer believes its peers. A node that returns has opinions of its own.
         let is_newcomer = !is_settled || self.is_new;

@@ -13,7 +13,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::Chain;
 use crate::node::engine::liveness::facts::Facts;
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::{self, Deadline};
 
 /// Earlier releases count a member as failed when this many cards list it as `lost`.
@@ -73,14 +73,14 @@ impl Verdicts {
         now < self.healing_until
     }
 
-    pub(super) fn add(&mut self, member: &Member, report: Option<Cause>, now: Duration) {
+    pub(super) fn add(&mut self, member: &RosterEntry, report: Option<Cause>, now: Duration) {
         let (incarnation, number) = (member.incarnation, member.card.liveness.incarnation);
         let verdict = Verdict { at: now, incarnation, number, report, ..Verdict::default() };
         self.all.insert(member.tag, Verdict { list_at: now, is_asked: true, ..verdict });
     }
 
     /// Makes a verdict concern a later incarnation of its member.
-    pub(super) fn carry_over(&mut self, member: &Member) {
+    pub(super) fn carry_over(&mut self, member: &RosterEntry) {
         self.all.entry(member.tag).and_modify(|verdict| verdict.incarnation = member.incarnation);
     }
 
@@ -117,7 +117,8 @@ impl Verdicts {
         let is_reconnecting =
             facts.losses.reconnects_until().is_some_and(|at| !deadline.is_due(at));
         let uses_network = has_remote_link || is_reconnecting;
-        let (vouched, has_earlier) = (chain.vouched(), roster.up().any(Member::is_earlier_node));
+        let (vouched, has_earlier) =
+            (chain.vouched(), roster.up().any(RosterEntry::is_earlier_node));
         let delay = times::URGENT_STAGGER.mul_f64(facts.stagger);
         self.all.retain(|tag, verdict| {
             let Some(member) = roster.get(*tag) else { return false };
@@ -193,7 +194,7 @@ impl Verdict {
 
     /// Updates the verdict from the member's card. Returns whether the member is back at once,
     /// without `Damping`, because it is a new process or an earlier release.
-    fn follow(&mut self, member: &Member, is_heard: bool, now: Duration) -> bool {
+    fn follow(&mut self, member: &RosterEntry, is_heard: bool, now: Duration) -> bool {
         let is_new =
             std::mem::replace(&mut self.incarnation, member.incarnation) != member.incarnation;
         let Some(number) = member.card.liveness.incarnation else {

@@ -17,7 +17,7 @@ use crate::node::engine::liveness::cards::{self, Chain};
 use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::liveness::losses::{self, Loss, Losses, Trouble};
 use crate::node::engine::liveness::suspicions::Suspicions;
-use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{self, Deadline};
 
 /// The number of successors that a node watches.
@@ -31,7 +31,7 @@ struct Watched {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Watch {
+pub(super) struct WatchedMembers {
     watched: BTreeMap<Tag, Watched>,
     /// The other members whose cards list this node. It must notice when their pings stop, because
     /// they may be unable to call it.
@@ -41,7 +41,7 @@ pub(super) struct Watch {
     successors: Vec<Tag>,
 }
 
-impl Watch {
+impl WatchedMembers {
     pub(super) fn members(&self) -> impl Iterator<Item = Tag> {
         self.watched.keys().copied()
     }
@@ -134,7 +134,7 @@ impl Watch {
         if !deadline.is_due(cx.health.local().awake_at) {
             return chain;
         }
-        self.watched.retain(|tag, _| roster.get(*tag).is_some_and(Member::is_up));
+        self.watched.retain(|tag, _| roster.get(*tag).is_some_and(RosterEntry::is_up));
         let mut next = roster.successors().filter(|member| {
             let is_ready = member.takes_part() && member.card.phase.is_settled();
             is_ready && member.is_up() && !suspicions.reports(member.tag)
@@ -146,7 +146,7 @@ impl Watch {
         let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
         self.successors = first.into_iter().chain(second).take(count).map(|it| it.tag).collect();
 
-        chain.extend(self.members(), Member::is_up);
+        chain.extend(self.members(), RosterEntry::is_up);
         let mut before = std::mem::take(&mut self.candidates);
         for member in cx.peers().filter(|member| member.is_up()) {
             let tag = member.tag;
@@ -155,7 +155,7 @@ impl Watch {
             // A node that takes no calls also watches covered peers. Only its peers can see it end,
             // and a single one may be frozen.
             let is_hidden =
-                |own: &Member| own.card.addresses.is_empty() || !own.is_open && member.is_open;
+                |own: &RosterEntry| own.card.addresses.is_empty() || !own.is_open && member.is_open;
             let is_useful = !is_covered || roster.own().is_some_and(is_hidden);
             let is_needed = self.successors.contains(&tag) || count < SUCCESSORS && is_useful;
             if self.watched.contains_key(&tag) || count == MAX_HEARD || !is_needed && is_covered {
@@ -173,7 +173,7 @@ impl Watch {
             let is_due = deadline.is_due(since + window.mul_f64(facts.stagger));
             if is_due && facts.proof(tag, since, cx).is_some() {
                 self.watched.insert(tag, Watched { since: cx.now, probed_at: None });
-                chain.extend([tag], Member::is_up);
+                chain.extend([tag], RosterEntry::is_up);
             } else {
                 if is_due {
                     cx.ask(Command::Ask(tag));
@@ -200,7 +200,8 @@ impl Watch {
         let mut before = std::mem::take(&mut self.watchers);
         let Some(own) = cx.roster.own() else { return };
         let listing = cx.roster.up().filter(|it| it.card.liveness.hears.contains(&own.tag));
-        for member @ Member { tag, .. } in listing.filter(|it| !self.watched.contains_key(&it.tag))
+        for member @ RosterEntry { tag, .. } in
+            listing.filter(|it| !self.watched.contains_key(&it.tag))
         {
             let is_lost = suspicions.reports(*tag) || facts.losses.of(*tag).loss.is_some();
             if let Some(watched) = before.remove(tag) {
@@ -213,7 +214,7 @@ impl Watch {
 }
 
 fn patience(member: Tag, roster: &Roster) -> Duration {
-    times::patience(roster.get(member).and_then(Member::timeout))
+    times::patience(roster.get(member).and_then(RosterEntry::timeout))
 }
 
 /// The silence after which this node asks whether its watchers are still there. Their pings come

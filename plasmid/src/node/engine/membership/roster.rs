@@ -11,11 +11,11 @@ use plasmid_core::{Host, MemberState, Participant, Status};
 use crate::node::card::place::Place;
 use crate::node::card::tag::Tag;
 use crate::node::card::{Card, Phase};
-use crate::node::engine::membership::position::Position;
+use crate::node::engine::membership::position::LayoutPosition;
 use crate::node::seeds::FIRST_PORT;
 
 #[derive(Debug, Default)]
-pub(crate) struct Member {
+pub(crate) struct RosterEntry {
     /// Its place among the [members](Roster::members). It is out of range for this node's entry.
     pub(crate) index: usize,
     pub(crate) id: Vec<u8>,
@@ -24,7 +24,7 @@ pub(crate) struct Member {
     pub(crate) version: u64,
     pub(crate) short: ShortId,
     pub(crate) tag: Tag,
-    pub(crate) position: Position,
+    pub(crate) position: LayoutPosition,
     /// Whether it runs on this node's machine.
     pub(crate) is_sibling: bool,
     /// Whether another machine has called any node of its machine.
@@ -48,7 +48,7 @@ pub(crate) struct Member {
     pub(crate) revision: u64,
 }
 
-impl Member {
+impl RosterEntry {
     /// Whether the member watches others and answers reports. Earlier releases and hosts without a
     /// node do not.
     pub(crate) const fn takes_part(&self) -> bool {
@@ -115,39 +115,39 @@ impl Member {
 #[derive(Debug, Default)]
 pub(crate) struct Roster {
     /// Sorted by id.
-    members: Vec<Member>,
+    members: Vec<RosterEntry>,
     /// The tags in ascending order, each with the index of its member.
     tags: Vec<(Tag, usize)>,
     /// The same kind of index as `tags`, by short id and by position.
     shorts: Vec<(ShortId, usize)>,
-    ring: Vec<(Position, usize)>,
+    ring: Vec<(LayoutPosition, usize)>,
     /// This node's short id, tag and position. It has them even if it is not a member.
     short: ShortId,
     tag: Tag,
-    position: Position,
+    position: LayoutPosition,
     /// This node's own entry. `None` if it is not a member.
-    own: Option<Member>,
+    own: Option<RosterEntry>,
     evicted: Vec<SocketAddr>,
     revision: u64,
     up_count: usize,
 }
 
 impl Roster {
-    pub(crate) fn members(&self) -> &[Member] {
+    pub(crate) fn members(&self) -> &[RosterEntry] {
         &self.members
     }
 
-    pub(crate) const fn own(&self) -> Option<&Member> {
+    pub(crate) const fn own(&self) -> Option<&RosterEntry> {
         self.own.as_ref()
     }
 
     /// The members that are alive or suspect.
-    pub(crate) fn up(&self) -> impl Iterator<Item = &Member> + Clone {
+    pub(crate) fn up(&self) -> impl Iterator<Item = &RosterEntry> + Clone {
         self.members.iter().filter(|member| member.is_up())
     }
 
     /// The alive or suspect members on this node's machine.
-    pub(crate) fn siblings(&self) -> impl Iterator<Item = &Member> {
+    pub(crate) fn siblings(&self) -> impl Iterator<Item = &RosterEntry> {
         self.up().filter(|member| member.is_sibling)
     }
 
@@ -173,7 +173,7 @@ impl Roster {
         BTreeMap::from_iter(zones).into_iter().collect()
     }
 
-    pub(crate) fn with_short(&self, short: ShortId) -> Option<&Member> {
+    pub(crate) fn with_short(&self, short: ShortId) -> Option<&RosterEntry> {
         let at = self.shorts.binary_search_by_key(&short, |(short, _)| *short).ok()?;
         Some(&self.members[self.shorts[at].1])
     }
@@ -182,7 +182,7 @@ impl Roster {
         self.short
     }
 
-    pub(crate) const fn position(&self) -> Position {
+    pub(crate) const fn position(&self) -> LayoutPosition {
         self.position
     }
 
@@ -195,22 +195,22 @@ impl Roster {
         entrance.map(|member| member.id.clone())
     }
 
-    pub(crate) fn get(&self, tag: Tag) -> Option<&Member> {
+    pub(crate) fn get(&self, tag: Tag) -> Option<&RosterEntry> {
         let at = self.tags.binary_search_by_key(&tag, |(tag, _)| *tag).ok()?;
         Some(&self.members[self.tags[at].1])
     }
 
-    pub(crate) fn with_id(&self, id: &[u8]) -> Option<&Member> {
+    pub(crate) fn with_id(&self, id: &[u8]) -> Option<&RosterEntry> {
         Some(&self.members[self.members.binary_search_by_key(&id, |member| &member.id).ok()?])
     }
 
     /// The members that publish this address.
-    pub(crate) fn at(&self, address: SocketAddr) -> impl Iterator<Item = &Member> + Clone {
+    pub(crate) fn at(&self, address: SocketAddr) -> impl Iterator<Item = &RosterEntry> + Clone {
         self.members.iter().filter(move |member| member.card.addresses.contains(&address))
     }
 
     /// All members in the order of their positions, from the one that follows this node.
-    pub(crate) fn successors(&self) -> impl Iterator<Item = &Member> {
+    pub(crate) fn successors(&self) -> impl Iterator<Item = &RosterEntry> {
         let start = self.ring.partition_point(|(position, _)| *position < self.position);
         let (before, after) = self.ring.split_at(start);
         after.iter().chain(before).map(|(_, index)| &self.members[*index])
@@ -258,8 +258,9 @@ impl Roster {
                 let tag = Tag::of(id, generation);
                 let short = view.short_id(id);
                 let id = id.to_vec();
-                let new = Member { id, generation, short, tag, revision, ..Member::default() };
-                Member { incarnation: tag, heard_at: now, ..new }
+                let new =
+                    RosterEntry { id, generation, short, tag, revision, ..RosterEntry::default() };
+                RosterEntry { incarnation: tag, heard_at: now, ..new }
             });
             member.index = if is_own { usize::MAX } else { self.members.len() };
             has_new |= member.update(copy, revision, now);
@@ -297,7 +298,11 @@ impl Roster {
         named.sort_by_key(|(order, _)| *order);
         let zones = BTreeMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone.clone())));
         let position = |place: &Place, tag| {
-            Position::new(zones.get(&place.machine).and_then(Option::as_deref), place.machine, tag)
+            LayoutPosition::new(
+                zones.get(&place.machine).and_then(Option::as_deref),
+                place.machine,
+                tag,
+            )
         };
         self.position = position(own, self.tag);
         let places = self.members.iter().chain(&self.own).map(|member| &member.card.place);
@@ -310,7 +315,7 @@ impl Roster {
         self.ring = self.sorted_by(|member| member.position);
     }
 
-    fn sorted_by<K: Ord>(&self, key: impl Fn(&Member) -> K) -> Vec<(K, usize)> {
+    fn sorted_by<K: Ord>(&self, key: impl Fn(&RosterEntry) -> K) -> Vec<(K, usize)> {
         let mut all = Vec::from_iter(self.members.iter().map(key).zip(0..));
         all.sort_unstable();
         all

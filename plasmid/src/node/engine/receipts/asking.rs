@@ -48,7 +48,7 @@ pub(super) struct Asked {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum State {
+enum AskingState {
     #[default]
     Idle,
     AwaitsReceipt,
@@ -59,14 +59,14 @@ enum State {
 #[derive(Debug, Default)]
 pub(super) struct Asking {
     last: Option<Asked>,
-    state: State,
+    state: AskingState,
     /// Whether a round has ended since the question. It can end before the receipt is read.
     has_compared: bool,
 }
 
 impl Asking {
     pub(super) fn is_busy(&self) -> bool {
-        self.state == State::AwaitsReceipt || self.awaits_round()
+        self.state == AskingState::AwaitsReceipt || self.awaits_round()
     }
 
     /// The ticket of the last question.
@@ -83,7 +83,7 @@ impl Asking {
     ) -> Option<Question> {
         wish.wants_round &= held.ticket < wish.ticket;
         let is_repeated = self.last.as_ref().is_some_and(|last| last.wish.covers(&wish));
-        if self.is_busy() || is_repeated && self.state == State::Idle {
+        if self.is_busy() || is_repeated && self.state == AskingState::Idle {
             return None;
         }
         let mut question = Question::default();
@@ -92,26 +92,26 @@ impl Asking {
         question.members.clone_from(&wish.members);
         wish.ticket = position.ticket;
         self.last = Some(Asked { number: question.number, wish, position, held });
-        (self.state, self.has_compared) = (State::AwaitsReceipt, false);
+        (self.state, self.has_compared) = (AskingState::AwaitsReceipt, false);
         Some(question)
     }
 
     /// Records a receipt, and returns the question that it answers.
     pub(super) fn on_receipt(&mut self, number: u64, is_same: bool) -> Option<Asked> {
         let asked = self.last.clone().filter(|last| last.number == number)?;
-        if self.state == State::AwaitsReceipt {
+        if self.state == AskingState::AwaitsReceipt {
             let needs_round = asked.wish.wants_round && !is_same;
-            self.state = if needs_round { State::Differs } else { State::Idle };
+            self.state = if needs_round { AskingState::Differs } else { AskingState::Idle };
         }
         Some(asked)
     }
 
     pub(super) fn awaits_round(&self) -> bool {
-        self.state == State::Differs && !self.has_compared
+        self.state == AskingState::Differs && !self.has_compared
     }
 
     pub(super) const fn on_round_requested(&mut self) {
-        (self.state, self.has_compared) = (State::Differs, false);
+        (self.state, self.has_compared) = (AskingState::Differs, false);
     }
 
     pub(super) const fn on_round_completed(&mut self) {

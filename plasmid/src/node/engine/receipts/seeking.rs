@@ -26,7 +26,7 @@ use crate::receipts::quorum::Peers;
 use crate::receipts::{Receipts, stays};
 
 /// The current needs of the waits.
-pub(super) struct Plan {
+pub(super) struct SeekingPlan {
     /// Whether to ask only the peers that get this node's pushes anyway.
     keeps_to_routes: bool,
     pub(super) wishes: BTreeMap<LinkId, Wish>,
@@ -35,7 +35,7 @@ pub(super) struct Plan {
 }
 
 /// The confirmations of one kind that a goal lacks.
-struct Need<'a> {
+struct ConfirmationNeed<'a> {
     goal: &'a Goal,
     age: Duration,
     count: usize,
@@ -51,9 +51,9 @@ enum Origin<'a> {
     Beyond(&'a BTreeSet<Vec<u8>>),
 }
 
-impl Plan {
+impl SeekingPlan {
     pub(super) const fn new(keeps_to_routes: bool) -> Self {
-        Plan { keeps_to_routes, wishes: BTreeMap::new(), wanted: BTreeSet::new() }
+        SeekingPlan { keeps_to_routes, wishes: BTreeMap::new(), wanted: BTreeSet::new() }
     }
 
     /// Plans the requests for a wait that began `age` ago. Returns whether its goal is still unmet.
@@ -86,7 +86,7 @@ impl Plan {
             ];
             for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
                 let (need, mut links) =
-                    (Need { goal, age, count, from }, Vec::from_iter(links.clone()));
+                    (ConfirmationNeed { goal, age, count, from }, Vec::from_iter(links.clone()));
                 links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
             }
@@ -99,9 +99,9 @@ impl Plan {
         (host, receipts): (&Host, &Receipts),
         roster: &Roster,
         links: &[(&Link, &[u8])],
-        need: &Need<'_>,
+        need: &ConfirmationNeed<'_>,
     ) {
-        let Need { goal, age, count, from } = *need;
+        let ConfirmationNeed { goal, age, count, from } = *need;
         let factor = 1 << (age.as_millis() / MOMENT.as_millis()).min(16);
         let width = count.saturating_mul(factor);
         let helps = |peer: &[u8]| match from {

@@ -9,7 +9,7 @@ use crate::node::card::mapped::Mapped;
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::Context;
 use crate::node::engine::layout::Layout;
-use crate::node::engine::membership::roster::Member;
+use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::CALL;
 
 /// Each outsider, with the time since which it could have been in the ring.
@@ -23,14 +23,14 @@ impl Outsiders {
 
     /// Recomputes the outsiders. `own` is the ring of this node.
     pub(super) fn follow(&mut self, own: Mapped, layout: &Layout, cx: &Context) {
-        let is_inside = |it: &Member| match it.card.mapped {
+        let is_inside = |it: &RosterEntry| match it.card.mapped {
             _ if !matches!(own, Mapped::Ring(_)) => false,
             _ if layout.routes().reads_ring(it.short) => true,
             Some(mapped) => mapped == own,
             // An earlier release names its ring only when connected. Otherwise assume it is inside.
             None => it.card.place.shares_memory && layout.carrier(it.short).is_none(),
         };
-        let since = |it: &Member| {
+        let since = |it: &RosterEntry| {
             let are_settled = cx.phase.is_settled() && it.card.phase.is_settled();
             self.0.get(&it.tag).copied().flatten().or(are_settled.then_some(cx.now))
         };
@@ -63,7 +63,7 @@ impl Outsiders {
 }
 
 /// Whether this node and a sibling can have a connection, on which one offers its ring.
-pub(super) fn can_meet(sibling: &Member, cx: &Context) -> bool {
+pub(super) fn can_meet(sibling: &RosterEntry, cx: &Context) -> bool {
     let listens = |card: &Card| !card.addresses.is_empty();
     cx.card.is_some_and(listens) || listens(&sibling.card) || cx.is_linked(sibling)
 }
@@ -72,8 +72,8 @@ fn wants_ring(card: &Card) -> bool {
     card.place.shares_memory || card.mapped == Some(Mapped::Failed)
 }
 
-fn cause(own: &Card, other: &Member, layout: &Layout, cx: &Context) -> &'static str {
-    let can_invite = |it: &Member| it.card.place.shares_memory && can_meet(it, cx);
+fn cause(own: &Card, other: &RosterEntry, layout: &Layout, cx: &Context) -> &'static str {
+    let can_invite = |it: &RosterEntry| it.card.place.shares_memory && can_meet(it, cx);
     if !own.place.shares_memory {
         "this node has `shared_memory` off, or `accept_unsealed` on"
     } else if other.card.mapped == Some(Mapped::Failed) {

@@ -42,8 +42,8 @@ impl Process {
     }
 }
 
-fn mapped(event: Option<Event<'_>>) -> Option<(Memory, Invitation)> {
-    let Event::RingMapped(memory, invitation) = event? else { return None };
+fn mapped(event: Option<EngineEvent<'_>>) -> Option<(Memory, Invitation)> {
+    let EngineEvent::RingMapped(memory, invitation) = event? else { return None };
     Some((memory, invitation))
 }
 
@@ -96,12 +96,12 @@ fn a_full_door_and_an_answer_without_memory_are_reported() {
     let invitation = owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
     let event =
         (0..100_000).find_map(|_| guest.0.perform(RingStep::Join(invitation), guest.1.registry()));
-    let Some(Event::RingFailed(Setback::Lost, error)) = event else { panic!("no loss") };
+    let Some(EngineEvent::RingFailed(Setback::Lost, error)) = event else { panic!("no loss") };
     assert!(error.to_string().contains("sendmsg"), "{error}");
 
     let [(door, _), (_, name)] = [&owner, &guest].map(|it| it.0.door.as_ref().expect("a door"));
     door.send(*name, [invitation.ring, invitation.door], None).expect("an empty door");
     let events = guest.0.serve_door(guest.1.registry());
-    assert!(matches!(events[..], [Event::RingFailed(Setback::Shortage, _)]));
+    assert!(matches!(events[..], [EngineEvent::RingFailed(Setback::Shortage, _)]));
     assert!(guest.join(&mut owner, invitation).is_some());
 }

@@ -1,4 +1,4 @@
-//! Where a closing node stands: what it can expect of its [`Peers`], and what is at [`Stake`]. A
+//! Where a closing node stands: what it can expect of its [`PeerOutlook`], and what is at [`Stake`]. A
 //! peer *confirms* by answering that it holds this node's state.
 
 use plasmid_core::{MemberState, Status};
@@ -9,20 +9,20 @@ use crate::node::engine::discovery::Discovery;
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
-use crate::node::engine::receipts::Receipts;
+use crate::node::engine::receipts::ReceiptService;
 use crate::wait::seen::{Answers, WaitSeen};
 
 /// The parts whose state closing reads.
 #[derive(Clone, Copy)]
-pub(crate) struct View<'a> {
+pub(crate) struct ClosingView<'a> {
     pub(crate) search: &'a Search,
     pub(crate) discovery: &'a Discovery,
-    pub(crate) receipts: &'a Receipts,
+    pub(crate) receipts: &'a ReceiptService,
     pub(crate) status: &'a crate::node::status::Status,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Peers {
+pub(super) enum PeerOutlook {
     /// Too few have answered, and some still can.
     Silent,
     /// Enough have answered, but another machine has yet to confirm.
@@ -48,7 +48,7 @@ pub(super) enum Stake {
 }
 
 pub(super) struct Outlook {
-    pub(super) peers: Peers,
+    pub(super) peers: PeerOutlook,
     pub(super) stake: Stake,
     is_confirmed: bool,
     is_last_holder: bool,
@@ -60,7 +60,7 @@ pub(super) struct Outlook {
 }
 
 impl Outlook {
-    pub(super) fn new(seen: &WaitSeen, view: View<'_>, cx: &Context) -> Result<Self, Error> {
+    pub(super) fn new(seen: &WaitSeen, view: ClosingView<'_>, cx: &Context) -> Result<Self, Error> {
         let Answers { confirmed, missing_machines, objections, unanswered, .. } = seen.answers()?;
         // Require at least one peer: `needed` is 0 if the last member waits for all others.
         let is_confirmed = confirmed >= seen.confirmations()?.needed.max(1);
@@ -74,14 +74,14 @@ impl Outlook {
         let peers = if survivor.is_none() {
             let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
             let is_asked = |link: &Link| unreceived > 0 || view.receipts.is_asking(link.id);
-            if timely.any(is_asked) { Peers::Parting } else { Peers::Gone }
+            if timely.any(is_asked) { PeerOutlook::Parting } else { PeerOutlook::Gone }
         } else if is_confirmed
             || unanswered.is_empty() && !objections.is_empty()
             || cx.host.read(plasmid_core::Host::others_alive)? == 0
         {
-            if missing_machines > 0 { Peers::AnsweredNearby } else { Peers::Answered }
+            if missing_machines > 0 { PeerOutlook::AnsweredNearby } else { PeerOutlook::Answered }
         } else {
-            Peers::Silent
+            PeerOutlook::Silent
         };
 
         let stake = if unreceived > 0 || cx.host.read(plasmid_core::Host::has_messages)? {
@@ -114,7 +114,7 @@ impl Outlook {
         self,
         seen: &WaitSeen,
         store: u64,
-        view: View<'_>,
+        view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
         let (storage, has_survivor) = (cx.storage, self.survivor.is_some());
@@ -145,7 +145,8 @@ impl Outlook {
             losses.push(format!("{text}: {}", view.status.explain()));
         }
         let warnings = losses.iter().map(|loss| format!("the node closes, but {loss}")).collect();
-        let unconfirmed = if self.peers == Peers::Silent { Some(seen.timed_out()?) } else { None };
+        let unconfirmed =
+            if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, unconfirmed })
     }
 }
