@@ -52,8 +52,9 @@ pub(crate) fn complete(visit: &Visit) -> Result<bool> {
             let _ = answers.send((address, pull(&host, address)));
         }
     })?;
-    let (mut progress, mut answered, mut silent) =
-        (Progress::start(visit.timeout), BTreeSet::new(), BTreeMap::new());
+    let mut progress = Progress::start(visit.timeout);
+    let mut answered = BTreeSet::new();
+    let mut silent = BTreeMap::new();
     let mut keys = visit.host().read(|host| host.view().held_count())?;
     let is_done = loop {
         let before = mem::replace(&mut keys, visit.host().read(|host| host.view().held_count())?);

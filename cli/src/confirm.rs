@@ -30,7 +30,8 @@ pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<
     let needed = plasmid::Quorum::default().machines(quorum.machines);
     let waiting =
         visit.host().begin_wait_stored_by(if quorum.all { needed.all_peers() } else { needed })?;
-    let (mut first_at, mut sent) = (None, visit.node.stats().bytes_out);
+    let mut first_at = None;
+    let mut sent = visit.node.stats().bytes_out;
     let answers = loop {
         let is_over = match waiting.wait_or_signal(Some(progress.step())) {
             Err(Error::Refused { .. }) => true,
@@ -93,7 +94,9 @@ fn check_not_overruled(host: &Host, writes: &Writes) -> Result {
         };
         let ahead_ms = winner.time_ms.saturating_sub(now_ms());
         if ahead_ms >= MIN_AHEAD_MS {
-            let (key, writer, ahead) = (quoted(key), quoted(winner.writer), period(ahead_ms));
+            let key = quoted(key);
+            let writer = quoted(winner.writer);
+            let ahead = period(ahead_ms);
             let message = format!(
                 "the write of {key} has lost to one of {writer}, whose clock is {ahead} ahead: \
                  correct the clock, and write again"

@@ -89,8 +89,10 @@ impl Connection {
 
     pub(crate) fn round(&mut self) -> Result<Round, Fault> {
         let Connection { host, socket, stream } = self;
-        let (mut round, mut buffer) = (Round::default(), vec![0; 64 << 10]);
-        let (before, started_ms) = (stream.rounds(), now_ms());
+        let mut round = Round::default();
+        let mut buffer = vec![0; 64 << 10];
+        let before = stream.rounds();
+        let started_ms = now_ms();
         stream.gossip();
         loop {
             loop {

@@ -62,8 +62,8 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
     let join = |scope| Visit::join(settings()?, timeout, |node| node.visitor().scope(scope));
     let join_to_write =
         |scope| Visit::join(settings()?, timeout, |node| node.courier().scope(scope));
-    let (only, below) =
-        (|key: &[u8]| Scope::Key(key.into()), |key: &[u8]| Scope::Prefix(key.into()));
+    let only = |key: &[u8]| Scope::Key(key.into());
+    let below = |key: &[u8]| Scope::Prefix(key.into());
     match command {
         Command::Get { key, owner } => {
             let key = key.as_encoded_bytes();
@@ -106,7 +106,8 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             write::report(out, "Sent", confirmed)
         }
         Command::Send { member, message } => {
-            let (visit, id) = (messages::join(settings()?, timeout)?, member.as_encoded_bytes());
+            let visit = messages::join(settings()?, timeout)?;
+            let id = member.as_encoded_bytes();
             write::report(out, "Sent", messages::send(visit, Some(id), &message)?)
         }
         Command::Messages { prefix } => {
@@ -143,7 +144,8 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             secret => out.line(&secret),
         },
         Command::Completions { shell } => {
-            let (mut program, mut script) = (flags::add(Program::command()), Vec::new());
+            let mut program = flags::add(Program::command());
+            let mut script = Vec::new();
             clap_complete::generate(shell, &mut program, "plasmid", &mut script);
             out.bytes(&script)
         }

@@ -65,7 +65,10 @@ impl Bounds {
         entries: &[Entry],
     ) -> Option<(usize, String)> {
         let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
-        let (mut permanent, mut was_permanent, mut expiring, mut bytes) = (0, 0, 0, 0);
+        let mut permanent = 0;
+        let mut was_permanent = 0;
+        let mut expiring = 0;
+        let mut bytes = 0;
         for write in view.shared_writes() {
             let Some(value) = write.value else { continue };
             was_permanent += u64::from(write.end_ms.is_none());
@@ -103,7 +106,8 @@ impl Bounds {
 /// gossip, and the cause. A deleted key keeps its place until its TTL ends.
 pub(crate) fn first_displacing(view: &plasmid::View, entries: &[Entry]) -> Option<(usize, String)> {
     let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
-    let (now_ms, max) = (now_ms(), Config::default().remembered);
+    let now_ms = now_ms();
+    let max = Config::default().remembered;
     let others = view.shared_writes().filter(|it| it.end_ms > Some(now_ms));
     let others = Vec::from_iter(others.filter(|it| !written.contains(it.key)));
     let first = others.iter().filter(|it| it.value.is_some()).min_by_key(|it| it.end_ms)?;

@@ -17,7 +17,8 @@ pub(crate) fn run<J: Send + 'static, R: Send + 'static>(
     let threads = jobs.len().min(max_threads);
     let shared = Arc::new((Mutex::new(jobs.into_iter()), work));
     for started in 0..threads {
-        let (shared, sender) = (shared.clone(), sender.clone());
+        let shared = shared.clone();
+        let sender = sender.clone();
         let spawned = thread::Builder::new().spawn(move || {
             let (jobs, work) = &*shared;
             let next = || jobs.lock().ok()?.next();

@@ -48,7 +48,8 @@ impl Progress {
 
     pub(crate) fn show(&mut self, activity: &str) {
         if self.elapsed() >= DELAY && io::stderr().is_terminal() && has_capable_terminal() {
-            let (elapsed, timeout) = (self.renewed.elapsed().as_secs(), self.timeout.as_secs());
+            let elapsed = self.renewed.elapsed().as_secs();
+            let timeout = self.timeout.as_secs();
             let _ = write!(io::stderr(), "{ERASE}{activity} ({elapsed} of {timeout} s)");
             self.is_shown = true;
         }

@@ -86,13 +86,15 @@ impl Visit {
     pub(crate) fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
         // The bytes at the last progress, and the bytes and the changes at the last change.
-        let (mut arrived, mut changed) = (0, (0, 0));
+        let mut arrived = 0;
+        let mut changed = (0, 0);
         let cause = loop {
             let stats = self.node.stats();
             let now = (stats.bytes_in, self.host().read(|host| host.change_count())?);
             let is_pending = stats.rounds == 0 && now.0 < changed.0 + MAX_PENDING_BYTES;
             if now.0 >= arrived + PROGRESS_BYTES && (now.1 > changed.1 || is_pending) {
-                (arrived, changed) = (now.0, if now.1 > changed.1 { now } else { changed });
+                arrived = now.0;
+                changed = if now.1 > changed.1 { now } else { changed };
                 progress.renew();
             }
             if progress.elapsed() > SUSPICION_DELAY
@@ -161,7 +163,8 @@ impl Visit {
 
     /// All members, sorted by id.
     pub(crate) fn members(&self) -> Result<Vec<Member>> {
-        let (mut members, own) = (self.node.members()?, self.id()?);
+        let mut members = self.node.members()?;
+        let own = self.id()?;
         members.retain(|member| member.id != own);
         Ok(members)
     }

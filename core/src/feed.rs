@@ -83,7 +83,8 @@ impl Feed {
         // The journal merges successive changes of a map into one record. Make it start new records
         // now, because the reader would miss a change in a record that its cursor has passed.
         state.journal.issue();
-        let (lists, limit) = (&mut self.read_ahead, limit.max(1));
+        let lists = &mut self.read_ahead;
+        let limit = limit.max(1);
         let read = lists.positions(pass.ahead[0]);
         let mut page = PageBuilder { state, shared_ms, lists, read, pass, filter, limit, list };
         let progress = page.fill();

@@ -183,7 +183,8 @@ impl Host {
 
     /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
     pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
-        (self.data.sinks.outbox.is_relaying, self.data.sinks.outbox.unrelayed) = (true, peers);
+        self.data.sinks.outbox.is_relaying = true;
+        self.data.sinks.outbox.unrelayed = peers;
     }
 
     // The shared map.
@@ -515,7 +516,8 @@ impl ParticipantDelta<'_> {
     pub fn split_first(&mut self, len: usize) -> Option<Self> {
         let (entries, to) = self.entries.split_first(len)?;
         let first = ParticipantDelta { entries, to, fragment: None, ..*self };
-        (self.from, self.keep) = (to, None);
+        self.from = to;
+        self.keep = None;
         Some(first)
     }
 }
@@ -584,6 +586,7 @@ pub struct SharedWrite<'a> {
 
 fn write_of(copy: SharedKey<'_>) -> Option<SharedWrite<'_>> {
     let write @ SharedValue { writer, value, .. } = copy.write()?;
-    let (version, end_ms) = (copy.version, Some(write.expiry_ms()).filter(|end_ms| *end_ms > 0));
+    let version = copy.version;
+    let end_ms = Some(write.expiry_ms()).filter(|end_ms| *end_ms > 0);
     Some(SharedWrite { key: copy.key, value, writer, version, time_ms: time_of(version), end_ms })
 }

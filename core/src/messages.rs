@@ -155,7 +155,8 @@ impl Messages {
 
     /// Follows the clock. Deletes this host's old messages, and drops those of silent senders.
     pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: ClockStep) {
-        let (before, wall_us) = (data.state.copies.senders.ticked, 1000 * wall_ms);
+        let before = data.state.copies.senders.ticked;
+        let wall_us = 1000 * wall_ms;
         if step == ClockStep::First {
             data.state.view.copies.senders.ticked = before.set_to(wall_us);
             self.adopt(data);
@@ -179,7 +180,8 @@ impl Messages {
     }
 
     fn expire(&mut self, data: &mut Data, step_ms: u64) {
-        let (kept_ms, now_us) = (self.kept_ms(), data.state.copies.senders.ticked.uptime_us);
+        let kept_ms = self.kept_ms();
+        let now_us = data.state.copies.senders.ticked.uptime_us;
         self.inbox.doubt_failed_senders(&data.state);
         for short in self.inbox.take_stale(&mut data.state.view) {
             data.state.copies_mut().drop_messages(short, u64::MAX);
@@ -214,7 +216,8 @@ impl Messages {
     /// Handles a gossip message before its updates. Returns what the section `ages` of the answer
     /// needs. `number` identifies the message until [`close`](Messages::close).
     pub(crate) fn on_message(&mut self, data: &Data, message: &Message<'_>, number: u64) -> Facts {
-        let (view, peer) = (&data.state, message.sender.short);
+        let view = &data.state;
+        let peer = message.sender.short;
         let acks = &data.state.own_map.acks;
         let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
         facts.heard_us = acks.heard_us(peer);

@@ -114,7 +114,8 @@ impl Secret {
         let (head, rest) = sealed.split_at_checked(HEAD_LEN).ok_or(DAMAGED)?;
         let (nonce, rest) = rest.split_first_chunk::<NONCE_LEN>().ok_or(DAMAGED)?;
         let (body, tag) = rest.split_last_chunk::<TAG_LEN>().ok_or(DAMAGED)?;
-        let (nonce, tag) = (Nonce::from(*nonce), Tag::from(*tag));
+        let nonce = Nonce::from(*nonce);
+        let tag = Tag::from(*tag);
         let mut message = body.to_vec();
         let opened =
             self.cipher.decrypt_inout_detached(&nonce, head, message.as_mut_slice().into(), &tag);

@@ -71,7 +71,8 @@ pub struct Room {
 impl Room {
     /// Describes the problem, if more than four fifths are used.
     pub fn problem(&self) -> Option<String> {
-        let (Room { used, max, .. }, name) = (*self, self.limit.name());
+        let Room { used, max, .. } = *self;
+        let name = self.limit.name();
         let option =
             if self.limit == Limit::Totals { "keys_per_participant" } else { "state_bytes" };
         (used > max - max / 5).then(|| {
@@ -155,9 +156,11 @@ impl Totals {
 
     /// Drops the expired records, and does the upkeep if it is due.
     pub(crate) fn tick(&mut self, data: &mut Data) {
-        let (shared, map) = (&data.state.shared_map, data.state.shared());
+        let shared = &data.state.shared_map;
+        let map = data.state.shared();
         let state = &data.state;
-        let (now_ms, index) = (state.shared().now_ms(), &mut self.store.index);
+        let now_ms = state.shared().now_ms();
+        let index = &mut self.store.index;
         index.review(now_ms, |start_ms, end_ms| shared.has_surely_passed(map, start_ms..end_ms));
         if !self.pace.take_upkeep(state) {
             return;
@@ -188,7 +191,8 @@ impl Totals {
     }
 
     pub(crate) fn rooms(&self, limits: &Limits) -> [Room; 2] {
-        let (index, keys) = (&self.store.index, limits.keys_per_participant);
+        let index = &self.store.index;
+        let keys = limits.keys_per_participant;
         let shares = limits.state_bytes / BYTES_PER_SHARE;
         [
             Room { limit: Limit::Totals, used: index.len() as u64, max: keys - keys / 8 },
@@ -264,8 +268,10 @@ impl Totals {
             return Err(Error::Untimed);
         }
         data.writer().check_writable()?;
-        let (whole, now_ms) = ([prefix, name].concat(), data.state.shared().now_ms());
-        let (index, writer) = (&self.store.index, self.writer(data, is_searching));
+        let whole = [prefix, name].concat();
+        let now_ms = data.state.shared().now_ms();
+        let index = &self.store.index;
+        let writer = self.writer(data, is_searching);
         let total = index.get(&whole);
         if total.is_none() {
             self.check_room_for_total(&data.state.env.config.limits, &whole)?;
@@ -339,7 +345,8 @@ impl Totals {
         let now_ms = data.state.shared().now_ms();
         let reach = if name.is_some() { Reach::Name } else { Reach::Prefix };
         let mut clear = Clear { reach, before: 0, keep_ms: 0 };
-        let (mut ended, mut old) = (None, Vec::new());
+        let mut ended = None;
+        let mut old = Vec::new();
         for record in self.records(&whole, reach) {
             // The clear takes its time from the records that it ends, because clocks can differ.
             let (before, keep_ms) = match record.fact {

@@ -158,7 +158,9 @@ impl ChangeReader {
     fn advance(&mut self) -> Result<(), Error> {
         let mut more = self.page.is_none();
         if let Some(page) = self.page.take_if(|page| self.next == page.len()) {
-            (self.cursor, more, self.next) = (page.cursor, page.more, 0);
+            self.cursor = page.cursor;
+            more = page.more;
+            self.next = 0;
         }
         if more {
             let given = |bytes| Some(bytes).filter(|bytes: &&[u8]| !bytes.is_empty());

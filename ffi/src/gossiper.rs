@@ -181,8 +181,9 @@ pub unsafe extern "C" fn plasmid_gossiper_receive(
 ) -> plasmid_status {
     from_c!(Ref(gossiper), Input(data, data_len), Input(sender, sender_len));
     gossiper.call(|mut state| {
-        let (data, sender, now) =
-            (data.bytes()?, sender.bytes()?, checked_time(state.gossiper.host(), now_ms)?);
+        let data = data.bytes()?;
+        let sender = sender.bytes()?;
+        let now = checked_time(state.gossiper.host(), now_ms)?;
         Ok(state.gossiper.receive_at(data, sender, now)?)
     })
 }
@@ -215,7 +216,8 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
         Buffer(address, address_cap, address_len)
     );
     gossiper.call(|mut state| {
-        let (out, address) = (out.check()?, address.check_as("address", "address_len")?);
+        let out = out.check()?;
+        let address = address.check_as("address", "address_len")?;
         state.gossiper.check_open()?;
         let now = checked_time(state.gossiper.host(), now_ms)?;
         if state.pending.is_empty() {

@@ -345,7 +345,8 @@ fn put_new_handle<M: Handle>(
     place: RequiredOut<*mut M>,
     contents: Outcome<Contents<M>>,
 ) -> plasmid_status {
-    let (status, errors) = (status_of(&contents), LatestFailures::default());
+    let status = status_of(&contents);
+    let errors = LatestFailures::default();
     let (object, owned_node) = match contents {
         Ok((object, owned_node)) => (Ok(object), owned_node),
         Err(failure) => (Err(errors.record(failure)), None),
@@ -427,8 +428,11 @@ mod tests {
     /// The test locks the handles itself, to simulate another thread in the middle of a call.
     #[test]
     fn a_handle_that_another_thread_uses_is_busy() {
-        let (mut host, mut batch, mut stream) = (ptr::null_mut(), ptr::null_mut(), ptr::null_mut());
-        let (key, mut rounds) = (b"key".as_ptr().cast(), 77);
+        let mut host = ptr::null_mut();
+        let mut batch = ptr::null_mut();
+        let mut stream = ptr::null_mut();
+        let key = b"key".as_ptr().cast();
+        let mut rounds = 77;
         // SAFETY: every pointer is valid, and the handles are freed after their last use.
         unsafe {
             assert_eq!(plasmid_host_new(key, 3, ptr::null(), &raw mut host), PLASMID_OK);

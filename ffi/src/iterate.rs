@@ -105,7 +105,8 @@ pub unsafe extern "C" fn plasmid_host_participants(
 ) -> plasmid_status {
     from_c!(Ref(host), Out(participants));
     host.create(participants, |host| {
-        let (presence, mut rows) = (presence_filter(presence)?, Rows::new());
+        let presence = presence_filter(presence)?;
+        let mut rows = Rows::new();
         for participant in host.view()?.participants() {
             if presence.is_none_or(|presence| presence == participant.status()) {
                 let id = rows.copy(participant.id());

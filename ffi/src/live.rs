@@ -127,7 +127,8 @@ pub unsafe extern "C" fn plasmid_live_owner(
 ) -> plasmid_status {
     from_c!(Ref(live), Input(key, key_len), Buffer(out, out_cap, out_len));
     live.call(|live| {
-        let (out, owner) = (out.check()?, live.owner(key.bytes()?)?);
+        let out = out.check()?;
+        let owner = live.owner(key.bytes()?)?;
         out.put(&owner.ok_or_else(|| Failure::not_found("the view has no member"))?)
     })
 }

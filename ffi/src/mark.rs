@@ -24,7 +24,8 @@ pub unsafe extern "C" fn plasmid_host_member_state(
 ) -> plasmid_status {
     from_c!(Ref(host), Input(participant, participant_len), Out(state));
     host.call(|host| {
-        let (state, found) = (state.required()?, host.member_state(participant.bytes()?)?);
+        let state = state.required()?;
+        let found = host.member_state(participant.bytes()?)?;
         state.put(state_of(or_not_found(found, "this participant is not present")?));
         Ok(())
     })

@@ -113,7 +113,8 @@ pub unsafe extern "C" fn plasmid_messages_next(
     from_c!(Ref(messages), Out(message));
     in_slices(timeout_ms, |time| {
         messages.call(|mut reader| {
-            let (place, next) = (message.required()?, reader.messages.next_timeout(time)?);
+            let place = message.required()?;
+            let next = reader.messages.next_timeout(time)?;
             let next =
                 next.ok_or_else(|| Failure::new(PLASMID_TIMED_OUT, "there is no message"))?;
             place.put(lend(reader.lent.insert(next)));

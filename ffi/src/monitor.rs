@@ -146,7 +146,8 @@ pub unsafe extern "C" fn plasmid_node_machine_of(
 ) -> plasmid_status {
     from_c!(Ref(node), Input(id, id_len), Buffer(out, out_cap, out_len));
     node.call(|node| {
-        let (out, place) = (out.check()?, node.place(id.bytes()?)?);
+        let out = out.check()?;
+        let place = node.place(id.bytes()?)?;
         out.put(or_not_found(place.machine(), "this member has no known machine")?.as_bytes())
     })
 }
@@ -165,7 +166,8 @@ pub unsafe extern "C" fn plasmid_node_zone_of(
 ) -> plasmid_status {
     from_c!(Ref(node), Input(id, id_len), Buffer(out, out_cap, out_len));
     node.call(|node| {
-        let (out, place) = (out.check()?, node.place(id.bytes()?)?);
+        let out = out.check()?;
+        let place = node.place(id.bytes()?)?;
         out.put(or_not_found(place.zone(), "this member has no known zone")?.as_bytes())
     })
 }
@@ -211,7 +213,8 @@ pub unsafe extern "C" fn plasmid_node_event(
 ) -> plasmid_status {
     from_c!(Ref(node), Buffer(out, out_cap, out_len), Out(number));
     node.call(|node| {
-        let (out, number) = (out.check()?, number.required()?);
+        let out = out.check()?;
+        let number = number.required()?;
         let event = next_event(node, after, timeout_ms)?;
         out.put(event.text.as_bytes())?;
         number.put(event.number);

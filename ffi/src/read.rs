@@ -48,7 +48,9 @@ pub unsafe extern "C" fn plasmid_host_get_from(
     from_c!(Ref(host), Input(participant, participant_len), Input(key, key_len));
     from_c!(Buffer(out, out_cap, out_len));
     host.read(|host| {
-        let (out, participant, key) = (out.check()?, participant.bytes()?, key.bytes()?);
+        let out = out.check()?;
+        let participant = participant.bytes()?;
+        let key = key.bytes()?;
         let participant = or_not_found(host.participant(participant), UNKNOWN_PARTICIPANT)?;
         out.put(or_not_found(participant.get(key), NO_VALUE)?)
     })

@@ -127,7 +127,8 @@ pub unsafe extern "C" fn plasmid_shared_ttl(
 ) -> plasmid_status {
     from_c!(Ref(host), Input(key, key_len), Out(ttl_ms));
     host.read(|host| {
-        let (ttl_ms, found) = (ttl_ms.required()?, host.view().shared_ttl_ms(key.bytes()?));
+        let ttl_ms = ttl_ms.required()?;
+        let found = host.view().shared_ttl_ms(key.bytes()?);
         ttl_ms.put(or_not_found(found, NO_SHARED_VALUE)?.unwrap_or(u64::MAX));
         Ok(())
     })

@@ -52,7 +52,9 @@ pub unsafe extern "C" fn plasmid_total_get(
 ) -> plasmid_status {
     from_c!(Ref(host), Input(prefix, prefix_len), Input(name, name_len), Out(total), Out(ttl_ms));
     host.call(|host| {
-        let (prefix, name, total) = (prefix.bytes()?, name.bytes()?, total.required()?);
+        let prefix = prefix.bytes()?;
+        let name = name.bytes()?;
+        let total = total.required()?;
         let (value, ttl) = host.read(|it| (it.total(prefix, name), it.total_ttl(prefix, name)))?;
         total.put(value.map_err(plasmid::Error::from)?);
         ttl_ms.put_if_wanted(ttl.unwrap_or_default().as_millis().try_into().unwrap_or(u64::MAX));

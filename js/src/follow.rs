@@ -74,7 +74,8 @@ pub fn subscription_transmit(
     enough: u32,
 ) -> Result<Vec<Raw>> {
     subscription.with(|subscription| {
-        let (mut messages, mut size) = (Vec::new(), 0);
+        let mut messages = Vec::new();
+        let mut size = 0;
         while size < enough as usize {
             let message = subscription.transmit(Duration::from_millis(now.0))?;
             if message.is_empty() {

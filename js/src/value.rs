@@ -50,7 +50,8 @@ impl From<&[u8]> for Bytes {
 
 impl FromNapiValue for Bytes {
     unsafe fn from_napi_value(env: sys::napi_env, value: sys::napi_value) -> Result<Self> {
-        let (mut bytes, mut len) = ([0; INLINE_CAPACITY], 0);
+        let mut bytes = [0; INLINE_CAPACITY];
+        let mut len = 0;
         // SAFETY: napi-rs passes a valid environment and value. Node-API writes at most
         // `INLINE_CAPACITY` bytes.
         unsafe {

@@ -32,7 +32,8 @@ pub(crate) struct Position {
 impl Position {
     /// The current position. Read `ticket` first, so `host` has the data of all waits up to it.
     pub(crate) fn of(host: &Host, ticket: u64) -> Self {
-        let (writes, changes) = (host.shared_write_count(), host.shared_change_count());
+        let writes = host.shared_write_count();
+        let changes = host.shared_change_count();
         Position { ticket, writes, changes, own: host.view().reached() }
     }
 }
@@ -93,7 +94,8 @@ impl Receipts {
         if let Some(receipt) = self.of_process(host, peer)
             && holds >= receipt.holds
         {
-            (receipt.holds, receipt.refuses) = (holds, refuses);
+            receipt.holds = holds;
+            receipt.refuses = refuses;
         }
     }
 

@@ -111,7 +111,8 @@ impl Gossiper {
         config.bytes_per_second = bytes_per_second.map_or(0, |rate| rate.0);
         config.failure_timeout = failure_timeout_ms.map(time);
         config.evict_after = evict_after_ms.map(time);
-        let (py, host) = (host.py(), host.get().host.clone());
+        let py = host.py();
+        let host = host.get().host.clone();
         let gossiper = host.detached(py, |host| Ok(plasmid::Gossiper::new(host, config)?))?;
         Ok(Gossiper { gossiper: Locked::new(gossiper), host, address: address.to_vec() })
     }

@@ -58,7 +58,8 @@ impl Host {
     ) -> PyResult<Bound<'py, PyAny>> {
         sys::guard_this_thread();
         let timeout = timeout.map(|it| it.0.as_secs_f64());
-        let (host, prefix) = (self.host.clone(), prefix.as_deref().unwrap_or_default());
+        let host = self.host.clone();
+        let prefix = prefix.as_deref().unwrap_or_default();
         let reader = Some(host.detached(py, |host| Ok(host.messages(prefix)?))?);
         let queue = Locked::new(Queue { reader, taken: VecDeque::new() });
         let prefix = host.output.copy(prefix);
@@ -169,7 +170,8 @@ impl Messages {
 fn object<'py>(py: Python<'py>, host: &HostHandle, it: &Message) -> PyResult<Bound<'py, PyAny>> {
     static MESSAGE: PyOnceLock<Py<PyType>> = PyOnceLock::new();
     static NEW: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-    let (kind, sender) = (PyString::intern(py, it.kind().name()), host.output.copy(it.sender()));
+    let kind = PyString::intern(py, it.kind().name());
+    let sender = host.output.copy(it.sender());
     if it.kind() == MessageKind::Gap {
         return py
             .import("plasmid._messages")?

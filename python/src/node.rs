@@ -212,7 +212,8 @@ impl Node {
         let host = &self.host.get().host;
         let placed = |member: plasmid::Member| Ok((self.node.place(&member.id)?, member));
         let members = host.detached(py, |_| self.node.members()?.into_iter().map(placed).collect());
-        let (members, output): (Vec<_>, _) = (members?, host.output);
+        let members: Vec<_> = members?;
+        let output = host.output;
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
         let member = |(place, member): (plasmid::Place, plasmid::Member)| {
             let address = member.addresses.first().map(ToString::to_string);

@@ -35,7 +35,8 @@ impl NodeLog {
     pub(crate) fn follow(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
         let (on_wait, has_waited) = mpsc::sync_channel(1);
         let reader = Bound::new(py, Reader { log: self, on_wait: Some(on_wait) })?;
-        let (wait, take) = (reader.getattr("wait")?, reader.getattr("take")?);
+        let wait = reader.getattr("wait")?;
+        let take = reader.getattr("take")?;
         // The warnings about the options are logged before the constructor returns.
         call(py, "flush", (&take,));
         log_module(py)?.call_method1("follow", (wait, take))?;
@@ -87,7 +88,8 @@ struct Reader {
 impl Reader {
     /// Wait for an event. Returns False once the node is closed and all events are taken.
     fn wait(&self, py: Python<'_>) -> PyResult<bool> {
-        let (log, host) = (&self.log, self.log.node.host());
+        let log = &self.log;
+        let host = self.log.node.host();
         let has_events = |timeout| {
             let _ = self.on_wait.as_ref().map(|constructor| constructor.try_send(()));
             !log.unlogged(timeout).is_empty()

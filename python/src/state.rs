@@ -88,7 +88,8 @@ impl DurableState {
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
         let path = self.path.as_os_str().into_pyobject(py)?.repr()?;
-        let (history, relaxed) = (repr(self.history), repr(self.relaxed));
+        let history = repr(self.history);
+        let relaxed = repr(self.relaxed);
         Ok(format!("plasmid.DurableState({path}, history={history}, relaxed={relaxed})"))
     }
 

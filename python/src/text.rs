@@ -42,7 +42,8 @@ fn decode<'py>(py: Python<'py>, bytes: &[u8]) -> PyResult<Bound<'py, PyAny>> {
     let text = match str::from_utf8(bytes) {
         Ok(text) => PyString::new(py, text),
         Err(_) => {
-            let (encoding, errors) = (Some(c"utf-8"), Some(c"surrogateescape"));
+            let encoding = Some(c"utf-8");
+            let errors = Some(c"surrogateescape");
             PyString::from_encoded_object(&PyBytes::new(py, bytes), encoding, errors)?
         }
     };

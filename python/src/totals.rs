@@ -46,7 +46,8 @@ impl Totals {
     /// Raises `LimitError` if the total would not fit into a signed 64-bit integer, if the name is
     /// too long, and if a new total finds no room. Also raises the errors of `plasmid.Host.set`.
     fn add(&self, py: Python<'_>, name: Key, amount: Signed, ttl_ms: Millis) -> PyResult<i64> {
-        let (prefix, ttl) = (&self.prefix, Duration::from_millis(ttl_ms.0));
+        let prefix = &self.prefix;
+        let ttl = Duration::from_millis(ttl_ms.0);
         let add = |host: &mut core::Host| host.add_to_total(prefix, &name, amount.0, ttl);
         let wait =
             || self.host.detached(py, |host| Ok(host.add_to_total(prefix, &name, amount.0, ttl)?));

@@ -64,7 +64,8 @@ mod tests {
 
     #[test]
     fn a_full_backlog_says_how_many_lines_it_has_dropped() {
-        let (backlog, mut out) = (Backlog::new(), Vec::new());
+        let backlog = Backlog::new();
+        let mut out = Vec::new();
         (0..7).for_each(|_| backlog.add(&"x".repeat(MAX_BYTES / 4)));
         backlog.write_to(&mut out);
         assert_eq!(out.len(), MAX_BYTES);

@@ -118,18 +118,21 @@ impl Feed {
     }
 
     async fn next_changes(&mut self) -> Result<String, plasmid::Error> {
-        let (cursor, form) = (self.cursor.take(), self.form);
+        let cursor = self.cursor.take();
+        let form = self.form;
         let batch = self.state.read(move |node| Batch::read(node, cursor, form)).await?;
         let mut events = String::new();
         if !batch.changes.is_empty() {
-            let (id, changes) = (BASE64.encode(&batch.cursor), batch.changes.join(","));
+            let id = BASE64.encode(&batch.cursor);
+            let changes = batch.changes.join(",");
             events = format!("id: {id}\ndata: [{changes}]\n\n");
         }
         if !batch.has_more && !self.is_synced {
             self.is_synced = true;
             events += "event: synced\ndata: {}\n\n";
         }
-        (self.cursor, self.has_more) = (Some(batch.cursor), batch.has_more);
+        self.cursor = Some(batch.cursor);
+        self.has_more = batch.has_more;
         Ok(events)
     }
 }
@@ -143,7 +146,9 @@ struct Batch {
 
 impl Batch {
     fn read(node: &Node, mut cursor: Option<Vec<u8>>, form: Form) -> Result<Batch, plasmid::Error> {
-        let (mut changes, mut event_bytes, mut read_bytes) = (Vec::new(), 0, 0);
+        let mut changes = Vec::new();
+        let mut event_bytes = 0;
+        let mut read_bytes = 0;
         loop {
             let page = node.host().next_changes(cursor.as_deref(), PAGE_SIZE, Filter::default())?;
             let times: Vec<_> = node.host().read(|host| {

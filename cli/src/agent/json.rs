@@ -42,8 +42,10 @@ pub(super) fn times(change: &Change<'_>, view: &View) -> Option<String> {
 }
 
 pub(super) fn change(change: &Change<'_>, times: &str, max_chars: usize) -> String {
-    let (kind, origin) = (change.name(), change.origin());
-    let (shared, participant) = (origin.is_shared, name(origin.participant));
+    let kind = change.name();
+    let origin = change.origin();
+    let shared = origin.is_shared;
+    let participant = name(origin.participant);
     let key = change.key().map(|key| format!(r#","key":{}"#, name(key))).unwrap_or_default();
     let value = match change {
         Change::Set { value, .. } => {
@@ -59,7 +61,8 @@ pub(super) fn change(change: &Change<'_>, times: &str, max_chars: usize) -> Stri
 /// What stays the same while the agent runs.
 pub(super) fn node(node: &Node, is_writable: bool) -> Result<String, plasmid::Error> {
     node.host().read(|host| {
-        let (cluster, id) = (name(&host.config().cluster), name(host.id()));
+        let cluster = name(&host.config().cluster);
+        let id = name(host.id());
         format!(r#"{{"cluster":{cluster},"id":{id},"writable":{is_writable}}}"#)
     })
 }

@@ -46,7 +46,8 @@ pub(super) async fn get_shared(head: &Parts, state: &AgentState) -> Result<Reply
 /// `GET /own?member=&key=`
 pub(super) async fn get_own(head: &Parts, state: &AgentState) -> Result<Reply, Refusal> {
     let query = Query::of(&head.uri);
-    let (member, key) = (query.required("member")?, query.required("key")?);
+    let member = query.required("member")?;
+    let key = query.required("key")?;
     let find = move |view: &View| {
         Some(Stored { value: view.participant(&member)?.get(&key)?.to_vec(), ttl: None })
     };
@@ -83,7 +84,8 @@ pub(super) async fn put(
     }
     let query = Query::of(&head.uri);
     query.refuse_others(&["key", "ttl"])?;
-    let (key, ttl) = (query.required("key")?, Ttl::parse(query.text("ttl").as_deref())?);
+    let key = query.required("key")?;
+    let ttl = Ttl::parse(query.text("ttl").as_deref())?;
     let value = receive(body, state.max_value_bytes).await?;
     write(head, state, key, Write::Set { value, ttl }).await
 }
@@ -146,8 +148,10 @@ async fn write(
     key: Vec<u8>,
     write: Write,
 ) -> Result<Reply, Refusal> {
-    let (wanted, unwanted) = (head.headers.get(IF_MATCH), head.headers.get(IF_NONE_MATCH));
-    let (wanted, unwanted) = (wanted.cloned(), unwanted.cloned());
+    let wanted = head.headers.get(IF_MATCH);
+    let unwanted = head.headers.get(IF_NONE_MATCH);
+    let wanted = wanted.cloned();
+    let unwanted = unwanted.cloned();
     let work = move |host: &mut plasmid::core::Host| {
         let conflict = |text| Err(Refusal::new(StatusCode::PRECONDITION_FAILED, text));
         let current = Stored::shared(host.view(), &key);

@@ -15,7 +15,8 @@ const MEMBERS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Logs each event until the node has closed or failed, and returns the reason.
 pub(super) fn follow(node: &Node) -> Error {
-    let (mut last, mut members) = (0, Members::default());
+    let mut last = 0;
+    let mut members = Members::default();
     loop {
         // Check first. Otherwise an event and the end could both come after the read.
         let running = node.wait_joined(Duration::ZERO);

@@ -26,7 +26,8 @@ impl Members {
         });
         let all = host.view().participants().into_iter();
         for member in all.filter(|one| one.status() == Status::Present && one.id() != host.id()) {
-            let (id, now) = (member.id(), (member.generation(), member.member_state()));
+            let id = member.id();
+            let now = (member.generation(), member.member_state());
             if self.0.get(id) != Some(&now) {
                 tell(id, describe(self.0.insert(id.to_vec(), now), now));
             }

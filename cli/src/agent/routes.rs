@@ -73,7 +73,8 @@ pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Pu
 }
 
 async fn route(request: Request<Incoming>, site: &Site) -> Result<Reply, Refusal> {
-    let ((head, body), state) = (request.into_parts(), &site.state);
+    let (head, body) = request.into_parts();
+    let state = &site.state;
     match (head.method.as_str(), head.uri.path()) {
         ("GET" | "HEAD", "/healthz") => health(state).await,
         ("GET" | "HEAD", "/metrics") => {

@@ -52,7 +52,8 @@ impl AgentState {
         queue: &Arc<Mutex<()>>,
         work: impl FnOnce(&Node) -> Result<T, plasmid::Error> + Send + 'static,
     ) -> Result<T, plasmid::Error> {
-        let (turn, node) = (queue.clone().lock_owned().await, self.node.clone());
+        let turn = queue.clone().lock_owned().await;
+        let node = self.node.clone();
         let task = tokio::task::spawn_blocking(move || {
             // The thread keeps the turn even if the client disconnects.
             let _turn = turn;

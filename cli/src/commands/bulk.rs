@@ -83,7 +83,8 @@ impl Edit<'_> {
 
 /// Checks the whole file before it changes anything. `join` starts a visitor.
 pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Import) -> Result {
-    let (file, max) = (&args.file, MAX_BYTES >> 20);
+    let file = &args.file;
+    let max = MAX_BYTES >> 20;
     let too_large =
         || Failure::usage(format!("{} is larger than {max} MiB: split it", input::name(file)));
     let document = parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?, args);
@@ -92,7 +93,8 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
         tell(&format!("warning: {}, line {line}: {warning}", input::name(file)));
     }
     let visit = start(join)?;
-    let (new, bounds) = (&document.entries, Bounds::of(&visit)?);
+    let new = &document.entries;
+    let bounds = Bounds::of(&visit)?;
     let excess = visit.host().read(|host| {
         bounds.first_excess(host.view(), new).or_else(|| first_displacing(host.view(), new))
     })?;
@@ -232,13 +234,17 @@ fn keys_with_new_totals(visit: &Visit, edits: &[Edit<'_>]) -> Result<BTreeSet<Ve
 
 /// Makes the edits. Returns the number of members that have confirmed them.
 fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
-    let (mut done, mut size, mut progress) = (0, STEP_BYTES.0, Progress::start(visit.timeout));
+    let mut done = 0;
+    let mut size = STEP_BYTES.0;
+    let mut progress = Progress::start(visit.timeout);
     loop {
-        let (start, mut bytes) = (Instant::now(), 0);
+        let start = Instant::now();
+        let mut bytes = 0;
         let fits = |edit: &&Edit<'_>| (bytes < size).then(|| bytes += edit.len()).is_some();
         let step = Vec::from_iter(edits[done..].iter().take(STEP_KEYS).take_while(fits));
         let is_last = done + step.len() == edits.len();
-        let (all, more) = (edits.len(), step.len());
+        let all = edits.len();
+        let more = step.len();
         *standing() = Some(format!(
             "the first {done} of {all} keys are confirmed, and the next {more} may have arrived: \
              it is safe to run the command again"

@@ -131,7 +131,8 @@ fn examine_all(
     let memory = if key.is_some() { visit.host().read(|host| host.memory())? } else { 0 };
     let threads = (MAX_MEMORY / memory.max(1)).clamp(1, MAX_THREADS as u64) as usize;
     // Half of the time is left for the addresses that wait behind a silent one.
-    let (host, timeout) = (visit.host().clone(), visit.timeout / 2);
+    let host = visit.host().clone();
+    let timeout = visit.timeout / 2;
     let examiner = Examiner { host, key: key.map(<[u8]>::to_vec), timeout };
     let results = parallel::run(addresses, threads, move |address, results| {
         let _ = results.send((address, examiner.examine(address)));
@@ -157,7 +158,8 @@ fn check_members(
 ) {
     let mut healthy = 0;
     for Member { id, state, addresses } in members {
-        let (name, has_answered) = (quoted(id), nodes.contains_key(id));
+        let name = quoted(id);
+        let has_answered = nodes.contains_key(id);
         match state {
             MemberState::Alive if has_answered => healthy += 1,
             MemberState::Alive if addresses.is_empty() => {

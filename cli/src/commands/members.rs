@@ -35,8 +35,8 @@ pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Resu
         return out.table(["ID", "STATE", "ADDRESSES"], rows);
     }
     let rows = rows.zip(members.iter().map(place)).map(|([id, state, addresses], place)| {
-        let (machine, zone) =
-            (place.machine().unwrap_or_default(), place.zone().unwrap_or_default());
+        let machine = place.machine().unwrap_or_default();
+        let zone = place.zone().unwrap_or_default();
         [id, state, addresses, machine.into(), zone.into()]
     });
     out.table(["ID", "STATE", "ADDRESSES", "MACHINE", "ZONE"], rows)

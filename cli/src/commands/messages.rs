@@ -31,8 +31,10 @@ pub(crate) fn send(visit: Visit, member: Option<&[u8]>, message: &Outgoing) -> R
 }
 
 fn post(visit: &Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usize> {
-    let (host, limit) = (visit.host(), Bounds::of(visit)?.value_bytes);
-    let (topic, value) = (message.topic.as_encoded_bytes(), read_value(&message.value, &limit)?);
+    let host = visit.host();
+    let limit = Bounds::of(visit)?.value_bytes;
+    let topic = message.topic.as_encoded_bytes();
+    let value = read_value(&message.value, &limit)?;
     let len = topic.len() + value.len() + OVERHEAD;
     if len as u64 > limit.max {
         return Err(Failure::usage(format!("the message needs {len} bytes, but {}", limit.rule)));

@@ -60,7 +60,8 @@ pub(crate) fn export(
     owner: Option<&[u8]>,
     prefix: &[u8],
 ) -> Result {
-    let (is_done, view) = (complete(visit)?, visit.host().view()?);
+    let is_done = complete(visit)?;
+    let view = visit.host().view()?;
     document::print(out, &entries::list(&view, owner, prefix)?)?;
     let max = Config::default().remembered;
     let is_full = view.shared_writes().filter(|write| write.end_ms.is_some()).count() >= max;

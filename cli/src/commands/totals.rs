@@ -30,7 +30,8 @@ impl Row {
 
     fn to_json(&self) -> Value {
         let mut object = text::object([("key", &*self.key)]);
-        (object["total"], object["ttl_ms"]) = (self.total.into(), self.ttl_ms.into());
+        object["total"] = self.total.into();
+        object["ttl_ms"] = self.ttl_ms.into();
         object
     }
 }

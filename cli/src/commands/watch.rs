@@ -35,7 +35,8 @@ pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Wat
         }
         result => result?,
     };
-    let (mut settled, mut skips_state) = (args.settle.map(Settled::new), args.updates);
+    let mut settled = args.settle.map(Settled::new);
+    let mut skips_state = args.updates;
     loop {
         match &mut settled {
             Some(settled) => reporter.follow_bursts(&visit, settled, skips_state)?,
@@ -44,7 +45,8 @@ pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Wat
         visit.end();
         tell("lost the cluster, and will continue when it is back");
         // The cluster may come back with another state, so only a new visitor sees it correctly.
-        (visit, skips_state) = (search(&join)?, false);
+        visit = search(&join)?;
+        skips_state = false;
         tell("found the cluster again");
         if settled.is_none() {
             reporter.report(&Change::Reset)?;
@@ -75,7 +77,8 @@ impl Reporter<'_> {
 
     /// Reports each change, until the visitor has lost its last connection.
     fn follow(&mut self, visit: &Visit, skips_state: bool) -> Result {
-        let (args, mut changes) = (self.args, visit.host().watch().prefix(self.prefix()));
+        let args = self.args;
+        let mut changes = visit.host().watch().prefix(self.prefix());
         let mut selection = Selection { args, visitor: visit.id()?, owners: BTreeSet::new() };
         while skips_state && let Some(item) = changes.try_next()? {
             selection.admits(&item.change());
@@ -101,7 +104,8 @@ impl Reporter<'_> {
         mut skips_state: bool,
     ) -> Result {
         let member = self.args.member.as_ref().map(|id| id.as_encoded_bytes());
-        let (host, news) = (visit.host(), visit.host().news()?);
+        let host = visit.host();
+        let news = visit.host().news()?;
         let mut views = vec![host.shared().live(self.prefix())?.diffs()?];
         if !self.args.shared {
             views.push(host.live(self.prefix())?.diffs()?);
@@ -160,7 +164,8 @@ struct Selection<'a> {
 impl Selection<'_> {
     fn admits(&mut self, change: &Change<'_>) -> bool {
         let Watch { prefix, shared, member, .. } = self.args;
-        let (origin, member) = (change.origin(), member.as_ref().map(|id| id.as_encoded_bytes()));
+        let origin = change.origin();
+        let member = member.as_ref().map(|id| id.as_encoded_bytes());
         let id = origin.participant;
         if *change == Change::Reset {
             return true;

@@ -5,7 +5,10 @@ use std::borrow::Cow;
 /// Replaces each `//` or `/* */` comment with a space and its line ends, so that lines keep their
 /// numbers. A comment that is never closed stays, and is then a syntax error.
 pub(super) fn without_comments(text: &str) -> Cow<'_, str> {
-    let (mut kept, mut copied, mut at, mut is_in_string) = (String::new(), 0, 0, false);
+    let mut kept = String::new();
+    let mut copied = 0;
+    let mut at = 0;
+    let mut is_in_string = false;
     while at < text.len() {
         match (is_in_string, &text.as_bytes()[at..]) {
             (_, [b'"', ..]) => is_in_string = !is_in_string,

@@ -107,13 +107,15 @@ fn bare(text: &str) -> Result<(Value, &str), &'static str> {
     if text.contains(r"\$") {
         return Err(DOLLAR);
     }
-    let (has_variable, has_hash) = (has_variable(text, true), text.contains('#'));
+    let has_variable = has_variable(text, true);
+    let has_hash = text.contains('#');
     Ok((Value { text: text.to_owned(), has_variable, has_hash, ..Value::default() }, rest))
 }
 
 /// Returns the value up to the closing quote, and the text after that.
 fn quoted(text: &str, quote: char) -> Result<(Value, &str), &'static str> {
-    let (mut value, mut letters) = (Value::default(), text.chars());
+    let mut value = Value::default();
+    let mut letters = text.chars();
     let mut next = || letters.next().ok_or("the quote is never closed");
     loop {
         match next()? {

@@ -34,7 +34,8 @@ pub(super) fn parse<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<
         origins.push((place.get(), origin));
     }
     let has = |origin| origins.iter().any(|it| it.1 == origin);
-    let (has_consul, has_plasmid) = (has(Origin::Consul), has(Origin::Plasmid));
+    let has_consul = has(Origin::Consul);
+    let has_plasmid = has(Origin::Plasmid);
     if has_plasmid && !has_consul {
         return Ok(());
     }

@@ -14,7 +14,8 @@ pub(crate) fn parse(bytes: &[u8], args: &Import) -> Result<Document, Invalid> {
         let cause = "this is not text in UTF-8 or UTF-16: save it as UTF-8";
         (valid.split('\n').count(), cause.to_owned())
     })?;
-    let (how, json) = (&args.reading, without_comments(text));
+    let how = &args.reading;
+    let json = without_comments(text);
     let text = if json.trim_start().starts_with(['{', '[']) { &json } else { text };
     let mut sink = Sink::new(text, how.prefix());
     let parsed = match text.trim_start().chars().next() {

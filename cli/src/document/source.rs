@@ -57,7 +57,8 @@ impl<'a> Sink<'a> {
     }
 
     pub(super) fn add(&mut self, place: &'a str, entry: Entry) -> Result<(), Fault<'a>> {
-        let (key, line) = ([self.prefix, &entry.key].concat(), self.line(place));
+        let key = [self.prefix, &entry.key].concat();
+        let line = self.line(place);
         check_key(&key).map_err(|cause| (place, cause))?;
         if let Some(first) = self.seen.insert(key.clone(), line) {
             return Err((place, format!("the key {} is in line {first} too", quoted(&key))));

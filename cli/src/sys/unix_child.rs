@@ -74,7 +74,8 @@ impl Child {
         input: PipeReader,
         is_timed: bool,
     ) -> io::Result<Child> {
-        let (mut files, mut options) = (PosixSpawnFileActions::init()?, PosixSpawnAttr::init()?);
+        let mut files = PosixSpawnFileActions::init()?;
+        let mut options = PosixSpawnAttr::init()?;
         files.add_dup2(input.as_raw_fd(), 0)?;
         // Signals to a group also reach the children of a script. But only this process's own
         // group can read a password from the terminal.
@@ -87,7 +88,8 @@ impl Child {
         options.set_sigdefault(&SIGPIPE.into())?;
         let words = [command.get_program()].into_iter().chain(command.get_args());
         let words = words.map(|word| CString::new(word.as_encoded_bytes()));
-        let (words, mut running) = (words.collect::<Result<Vec<_>, _>>()?, running());
+        let words = words.collect::<Result<Vec<_>, _>>()?;
+        let mut running = running();
         let id = posix_spawnp(&words[0], &files, &options, &words, &environment(command)?)?;
         let target = if has_group { Pid::from_raw(-id.as_raw()) } else { id };
         *running = Some((target, SigSet::empty()));

@@ -24,8 +24,10 @@ pub(crate) fn variable(bytes: &[u8]) -> Option<&OsStr> {
 }
 
 pub(crate) fn stop_request() -> io::Result<impl Future<Output = ()>> {
-    let (mut interrupt, mut pause) = (ctrl_c()?, ctrl_break()?);
-    let (mut close, mut shutdown) = (ctrl_close()?, ctrl_shutdown()?);
+    let mut interrupt = ctrl_c()?;
+    let mut pause = ctrl_break()?;
+    let mut close = ctrl_close()?;
+    let mut shutdown = ctrl_shutdown()?;
     Ok(async move {
         tokio::select! {
             _ = interrupt.recv() => {}

@@ -231,7 +231,8 @@ impl<'a> PageBuilder<'a, '_> {
         if self.list.len() >= self.limit && short > 0 {
             return Some(PassProgress::before(short));
         }
-        let (key, version) = (copy.key, copy.version);
+        let key = copy.key;
+        let version = copy.version;
         let shared = copy.write()?;
         // Deleted keys are not reported to a new reader.
         let is_new = matches!(self.pass.from, PassStart::Nothing);

@@ -180,7 +180,8 @@ impl Calls {
 
     /// Starts a call, unless the same one is open. Returns whether it has.
     pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> bool {
-        let (address, member) = (&callee.address, callee.member);
+        let address = &callee.address;
+        let member = callee.member;
         let is_optional =
             !purpose.is_repeated() || matches!(purpose, Purpose::Pull | Purpose::Confirm);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);

@@ -71,7 +71,8 @@ pub(super) struct Pushes {
 
 impl Pushes {
     pub(super) fn new(data: &mut Data) -> Self {
-        (data.sinks.outbox.is_used, data.sinks.outbox.is_relaying) = (true, true);
+        data.sinks.outbox.is_used = true;
+        data.sinks.outbox.is_relaying = true;
         Pushes { sent: Mark::of(data), paid_at: 0, due: 0, untold: None }
     }
 
@@ -102,7 +103,8 @@ impl Pushes {
             return None;
         }
         let terms = data.state.syn_terms(pace.budget).ok()?;
-        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
+        let view = &data.state.view;
+        let outbox = &data.sinks.outbox;
         let end = Mark::of(data);
         let mut from = mem::replace(&mut self.sent, end);
         let has_stopped = || card_of(view, view.own()).is_some_and(|card| card.is_stopped);
@@ -115,7 +117,8 @@ impl Pushes {
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
 
         let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
-        let (start, last) = (out.len(), out.len() + out.remaining() - RESERVED_LEN);
+        let start = out.len();
+        let last = out.len() + out.remaining() - RESERVED_LEN;
         let free = |out: &Vec<u8>, ages: &[AgeLine]| {
             let used = out.len() + ages.iter().map(AgeLine::len).sum::<usize>();
             Quota { bytes: last.saturating_sub(used), entries: usize::MAX }
@@ -126,7 +129,8 @@ impl Pushes {
         out.delta(usize::MAX, 1, |out, _| {
             let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]), 0);
             let free = free(out, &ages);
-            let (len, ages_len) = (out.len(), ages.len());
+            let len = out.len();
+            let ages_len = ages.len();
             let mut first = from.outbox;
             let progress = (&mut from.outbox, &mut SentCopies::default());
             let _ = put_outbox(out, &mut ages, view, outbox, progress, free, |_| true);

@@ -56,7 +56,8 @@ impl Route {
         self.is_broken = false;
         self.bypassed_at = None;
         if called == self.published {
-            (self.detour, self.misleads_since) = (None, None);
+            self.detour = None;
+            self.misleads_since = None;
         } else {
             self.detour = Some(called.into());
         }

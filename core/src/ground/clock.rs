@@ -44,7 +44,8 @@ impl Clock {
         let now_ms = before_ms.saturating_add(wall_ms.saturating_sub(since));
         // Clamp the time, so that durations derived from it fit into a varint.
         let now_ms = now_ms.min(MAX_GENERATION);
-        let (latest_ms, step_ms) = (latest_ms.max(wall_ms), now_ms - before_ms);
+        let latest_ms = latest_ms.max(wall_ms);
+        let step_ms = now_ms - before_ms;
         Clock { now_ms, wall_ms, latest_ms, step_ms }
     }
 }

@@ -150,7 +150,8 @@ pub(crate) fn add(
     let partial = Arc::make_mut(partial);
     reserve_tight(&mut partial.bytes, more.len());
     partial.bytes.extend_from_slice(more);
-    (partial.sender, partial.unrelated) = (sender, 0);
+    partial.sender = sender;
+    partial.unrelated = 0;
     partial.touched = capacity.refusals;
     Reassembly::Added
 }

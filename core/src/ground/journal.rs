@@ -245,10 +245,12 @@ impl Journal {
         let start = self.first.max(position + 1);
         let skip = ((start - self.first) as usize).min(self.records.len());
         let parts = (self.records.len() - skip) / expected.saturating_add(expected / 4).max(1);
-        let (mut span, mut next) = (ShortId::MAX / parts.max(1) as u64, Some(first));
+        let mut span = ShortId::MAX / parts.max(1) as u64;
+        let mut next = Some(first);
         let ranges = core::iter::from_fn(move || {
             let range = next?..=next?.saturating_add(span);
-            (span, next) = (span.saturating_mul(2), range.end().checked_add(1));
+            span = span.saturating_mul(2);
+            next = range.end().checked_add(1);
             Some(range)
         });
         ranges.flat_map(move |range| {

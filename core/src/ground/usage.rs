@@ -78,7 +78,8 @@ impl Usage {
         let is_idle = |short: &ShortId| {
             partial(*short).is_some_and(|held| self.refusals - held.touched() > threshold)
         };
-        let (before, after) = (self.with_partial.range(..short), self.with_partial.range(short..));
+        let before = self.with_partial.range(..short);
+        let after = self.with_partial.range(short..);
         let others = after.chain(before).copied().filter(|other| *other != short);
         let others = others.take(MAX_CANDIDATES);
         if let Some(idle) = others.clone().find(is_idle) {

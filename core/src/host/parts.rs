@@ -257,7 +257,8 @@ pub(super) fn extend_answer<'a>(
     terms: &Terms,
     answer: &mut Answer,
 ) -> Extensions<'a> {
-    let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
+    let mut out = extend(view, terms);
+    let is_syn = message.kind == Kind::Syn;
     if terms.policy.has_session {
         answer.features = Extensions::features(message).unwrap_or_default();
         answer.cx.weight = cut::agreed_weight(message, terms);

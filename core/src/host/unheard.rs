@@ -34,7 +34,8 @@ impl Unheard {
         missing: &mut Vec<Missing<'_>>,
         budget: usize,
     ) -> Vec<ShortId> {
-        let (mut unheard, max) = (Vec::new(), budget / BUDGET_PER_MEMBER);
+        let mut unheard = Vec::new();
+        let max = budget / BUDGET_PER_MEMBER;
         missing.retain(|missing| {
             let is_unheard = missing.numbers() > 1 && view.is_unheard(&missing.copy);
             if is_unheard {

@@ -245,7 +245,8 @@ impl<'a> Sendable<'a> {
         if self.suspects.is_none() {
             return self.after.copy(len, out);
         }
-        let (mut entries, end) = (self.clone(), out.len() + len);
+        let mut entries = self.clone();
+        let end = out.len() + len;
         while out.len() < end
             && let Some(entry) = entries.next()
         {

@@ -77,7 +77,8 @@ impl OwnChange<'_> {
                 }
             }
             OwnChange::Rename { id, generation } => {
-                (own.id, own.generation) = ((*id).into(), *generation);
+                own.id = (*id).into();
+                own.generation = *generation;
             }
             OwnChange::Start { now_ms, .. } => Arc::make_mut(expiry).start(*now_ms),
         }

@@ -146,7 +146,9 @@ impl Replica {
         } else {
             self.log = Log::default();
         }
-        (self.status, self.gc_version, self.horizon) = (status, 0, 0);
+        self.status = status;
+        self.gc_version = 0;
+        self.horizon = 0;
         self.extras = LazyExtras::default();
     }
 
@@ -239,7 +241,8 @@ impl Replica {
         overhead: usize,
     ) -> Result<(), Error> {
         let limits = &config.limits;
-        let (mut keys, mut freed) = (self.log.keys() as u64, Size::default());
+        let mut keys = self.log.keys() as u64;
+        let mut freed = Size::default();
         let mut shrinks = values == 0;
         for op in entry.ops() {
             let older = self.log.get(op.key, hasher);

@@ -104,9 +104,11 @@ impl Expiry {
     /// Reads the deadlines that [`put`](Expiry::put) wrote. A version above `max_version` is
     /// refused.
     pub(crate) fn read(reader: &mut Reader<'_>, max_version: u64) -> Result<Self, Error> {
-        let (mut expiry, mut last) = (Expiry::default(), 0);
+        let mut expiry = Expiry::default();
+        let mut last = 0;
         for _ in 0..reader.varint()? {
-            let (version, deadline) = (reader.version()?, reader.varint()?);
+            let version = reader.version()?;
+            let deadline = reader.varint()?;
             if version <= last || version > max_version {
                 return Err(Error::Malformed("a stored deadline has an invalid version"));
             }

@@ -143,7 +143,8 @@ impl Identity {
         let shown = shown_in(&writer.copies, message)
             .max(own)
             .filter(|shown| !writer.env().is_too_far_ahead(shown.0));
-        let (shown, seen) = (shown.unwrap_or_default(), self.seen);
+        let shown = shown.unwrap_or_default();
+        let seen = self.seen;
         let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));
         self.seen = seen.max(shown).max(evicted_at);
         // A twin with an older generation is ignored here. It detects the conflict itself when it
@@ -281,7 +282,8 @@ impl Identity {
         let generation = self.next_generation(writer);
         writer.map.is_fenced = generation.is_err();
         if let Ok(generation) = generation {
-            (self.pending_renewal, self.renewed_at) = (None, Some(now));
+            self.pending_renewal = None;
+            self.renewed_at = Some(now);
             self.take_generation(writer, generation, writer.own().status);
         }
     }
@@ -412,7 +414,8 @@ fn has_wrong_checksum(writer: &OwnWriter<'_, impl OwnSink>, copy: Acked) -> bool
 /// Returns the highest (generation, version) that the message contains for this host's id.
 fn shown_in(copies: &CopiesMut<'_>, message: &Message<'_>) -> Option<(u64, u64)> {
     let Message { sender, digest, .. } = message;
-    let (id, short) = (&*copies.own().id, copies.own_short());
+    let id = &*copies.own().id;
+    let short = copies.own_short();
     let sent = (*sender.id == *id).then_some((sender.generation, 0));
     let sections = message.updates().filter(|section| !section.is_shared && *section.id == *id);
     let lines = digest.iter().flat_map(|digest| digest.lines());

@@ -65,7 +65,8 @@ impl Log {
 
     /// The memory use of the log as the limits count it, in bytes.
     pub(crate) fn memory(&self) -> usize {
-        let (len, batches) = (self.len(), self.counts.batches.count());
+        let len = self.len();
+        let batches = self.counts.batches.count();
         match &self.store {
             // Each write needs this, and calling `size` would make it 3 % slower.
             EntryStore::Large(index) => {

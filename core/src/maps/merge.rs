@@ -34,7 +34,8 @@ pub(crate) fn apply(
     replaced: Option<ShortId>,
 ) -> Outcome {
     let copy = copies.at(short);
-    let (is_new, now) = (copy.is_none(), copies.env().now_ms());
+    let is_new = copy.is_none();
+    let now = copies.env().now_ms();
     let (max_version, catch_up) = match accept(copies, updates, short, copy, replaced.is_some()) {
         Ok(accepted) => accepted,
         Err(outcome) => return outcome,
@@ -46,7 +47,8 @@ pub(crate) fn apply(
     if is_new {
         copies.insert(short, Replica::new(updates.id, updates.generation));
     }
-    let (mut found, is_watched) = (MergeFindings::default(), copies.events.is_watched);
+    let mut found = MergeFindings::default();
+    let is_watched = copies.events.is_watched;
     let outcome = copies.change(short, |copy, settings, others| {
         let mut target = Target {
             copy,
@@ -312,7 +314,8 @@ impl Target<'_> {
             return Ok(());
         }
         let Some((key, start)) = fragment.set() else { return Ok(()) };
-        let (CopySettings { config, hasher }, log) = (self.settings, &self.copy.log);
+        let CopySettings { config, hasher } = self.settings;
+        let log = &self.copy.log;
         let len = start.len() as u64 + fragment.rest_len();
         Limit::ValueBytes.check(len, 0, config.limits.value_bytes)?;
         // Replaced values and suspects can make room.
@@ -329,7 +332,8 @@ impl Target<'_> {
         if fragment.version <= self.copy.max_version {
             return Outcome::Complete;
         }
-        let (config, others) = (self.settings.config, self.others);
+        let config = self.settings.config;
+        let others = self.others;
         if let Err(error) = self.check_early(fragment) {
             return error.into();
         }

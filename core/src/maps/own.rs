@@ -72,7 +72,8 @@ impl OwnMap {
 
     /// Keeps all further changes out of `copies` until they are stored.
     pub(crate) fn hide_unsaved(&mut self, copies: &Copies) {
-        let (own, expiry) = (copies.own().clone(), Arc::clone(&copies.expiry));
+        let own = copies.own().clone();
+        let expiry = Arc::clone(&copies.expiry);
         self.written = Some(Box::new(Written { own, expiry }));
     }
 
@@ -195,7 +196,8 @@ impl<S: OwnSink> OwnWriter<'_, S> {
     pub(crate) fn leave(&mut self) -> Result<u64, Error> {
         self.check_writable()?;
         let version = self.next_version()?;
-        let (own, short) = (self.own(), self.copies.own_short());
+        let own = self.own();
+        let short = self.copies.own_short();
         let generation = self.copies.remembered_generation(own.generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
         let mut leave_entry = Vec::new();
@@ -210,7 +212,8 @@ impl<S: OwnSink> OwnWriter<'_, S> {
             return Err(Error::OwnParticipant);
         }
         let copy = self.copies.get(self.env(), participant).ok_or(Error::UnknownParticipant)?;
-        let (generation, status) = (copy.generation, copy.status);
+        let generation = copy.generation;
+        let status = copy.status;
         self.check_writable()?;
         let short = self.env().short(participant);
         if status == Status::Evicted {
@@ -418,7 +421,8 @@ impl<S: OwnSink> OwnWriter<'_, S> {
     /// reaches four times the live data.
     fn compact_if_worthwhile(&mut self) {
         let own = self.own();
-        let (len, dead) = (own.log.len(), own.log.dead());
+        let len = own.log.len();
+        let dead = own.log.dead();
         if !self.env().config.auto_compact || dead < MIN_COMPACTED || dead < len / 2 {
             return;
         }

@@ -110,7 +110,8 @@ impl Label {
         }
         let highest = if line.short == copies.own_short() { cutoff.own_version } else { u64::MAX };
         let age_us = cutoff.age_us + 1000 * line.clock.lag_ms;
-        let (mut last, mut len) = (None, 0);
+        let mut last = None;
+        let mut len = 0;
         for entry in updates.clone() {
             let Some(stamp) = stamp_of(&entry) else { continue };
             if entry.version > highest || line.clock.age_us(stamp) < age_us {

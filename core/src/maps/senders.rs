@@ -126,7 +126,8 @@ pub(crate) struct Gone {
 
 impl Gone {
     pub(crate) fn line(&self, now: Moment) -> AgeLine {
-        let (clock, omitted) = (self.clock.read(now), Some(self.last));
+        let clock = self.clock.read(now);
+        let omitted = Some(self.last);
         AgeLine { short: 0, clock, omitted, gone: self.id.clone() }
     }
 }

@@ -52,7 +52,8 @@ impl Silence {
     fn evict_silent(&self, writer: &mut OwnWriter<'_, impl OwnSink>, after: u64, now_ms: u64) {
         let mut unknown: Vec<ShortId> = Vec::new();
         let mut silent: Vec<(u64, Vec<u8>)> = Vec::new();
-        let (mut present, mut quiet) = (0, 0);
+        let mut present = 0;
+        let mut quiet = 0;
         for (short, copy) in writer.copies.others() {
             if copy.status != Status::Present {
                 continue;

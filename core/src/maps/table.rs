@@ -73,7 +73,8 @@ impl Table {
             .chunks
             .get(chunk + 1)
             .map_or_else(|| short.max(rows[rows.len() - 1].0), |next| next.first);
-        let (offset, span) = (short.saturating_sub(*first) >> 32, (end - first) >> 32);
+        let offset = short.saturating_sub(*first) >> 32;
+        let span = (end - first) >> 32;
         let guess = (offset * rows.len() as u64 / (span + 1)) as usize;
         let row = if rows[guess].0 <= short {
             guess + rows[guess..].iter().take_while(|row| row.0 < short).count()
@@ -92,7 +93,8 @@ impl Table {
         if self.chunks[at].rows.len() == MAX_CHUNK {
             self.split(at);
             if row > MAX_CHUNK / 2 {
-                (at, row) = (at + 1, row - MAX_CHUNK / 2);
+                at += 1;
+                row -= MAX_CHUNK / 2;
             }
         }
         let CopyChunk { first, rows } = &mut self.chunks[at];
@@ -102,7 +104,8 @@ impl Table {
             rows.reserve_exact(MAX_CHUNK / 8);
         }
         rows.insert(row, (short, Arc::new(copy)));
-        (*first, self.len) = (short.min(*first), self.len + 1);
+        *first = short.min(*first);
+        self.len += 1;
     }
 
     fn split(&mut self, at: usize) {
@@ -230,7 +233,8 @@ mod tests {
 
     fn check(table: &Table, oracle: &BTreeMap<ShortId, u64>, rng: &mut Rng, max: ShortId) {
         assert_eq!(table.len(), oracle.len());
-        let (first, last) = (rng.u64(..=max), rng.u64(..=max));
+        let first = rng.u64(..=max);
+        let last = rng.u64(..=max);
         let range: Vec<ShortId> = table.range(first, last).map(|(short, _)| short).collect();
         let in_oracle = oracle.keys().copied().filter(|short| (first..=last).contains(short));
         assert_eq!(range, in_oracle.collect::<Vec<_>>());
@@ -254,7 +258,8 @@ mod tests {
     fn a_table_is_a_sorted_map() {
         for (seed, max) in (first_seed()..).zip([100, 1_000, 10_000, ShortId::MAX]) {
             let mut rng = Rng::with_seed(seed);
-            let (mut table, mut oracle) = (Table::default(), BTreeMap::new());
+            let mut table = Table::default();
+            let mut oracle = BTreeMap::new();
             for step in 0..20_000 {
                 let short = rng.u64(..=max);
                 // Alternate between phases in which the table grows and shrinks.

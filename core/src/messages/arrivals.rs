@@ -22,7 +22,8 @@ pub(crate) struct AgeReport {
 /// Returns what a section says about one participant. Its lines must be sorted.
 pub(super) fn reported(view: &View, ages: &Ages, short: ShortId) -> Option<AgeReport> {
     let at = ages.lines.partition_point(|line| line.short < short);
-    let (line, now) = (ages.lines.get(at).filter(|line| line.short == short)?, view.moment());
+    let line = ages.lines.get(at).filter(|line| line.short == short)?;
+    let now = view.moment();
     let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
     let arrival = arrival(view, now, clock, ages.acquaintance_ms);
     Some(AgeReport { arrival, omitted: line.omitted })
@@ -57,7 +58,8 @@ pub(super) fn guess(
 ) -> Option<ArrivalClocks> {
     let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
     let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
-    let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
+    let now = view.moment();
+    let is_real = newest_us / 1000 > FIRST_REAL_MS;
     let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
     let clock = Reading { now_us, lag_ms: if view.env.is_node() { 0 } else { 1000 }, steady_ms: 0 };
     Some(ArrivalClocks { now, clock, acquaintance_ms: 0 })

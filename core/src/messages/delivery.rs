@@ -39,7 +39,8 @@ pub(crate) type Delivery = Message;
 
 impl Message {
     pub(super) fn new(kind: MessageKind, sender: &[u8], topic: &[u8], value: &[u8]) -> Self {
-        let (topic_at, value_at) = (sender.len(), sender.len() + topic.len());
+        let topic_at = sender.len();
+        let value_at = sender.len() + topic.len();
         Message { kind, bytes: [sender, topic, value].concat().into(), topic_at, value_at }
     }
 

@@ -85,15 +85,18 @@ impl Inbox {
             Header::of(copy, short, &view.copies.hasher)
         };
         let origin = omitted.map_or(header.origin, |omitted| omitted.origin);
-        let (own, position) = (view.id(), self.positions.of(origin));
+        let own = view.id();
+        let position = self.positions.of(origin);
         // The last omitted message has no content, so it causes a gap unless it is a repeat.
         let skipped = omitted.map(|OmittedMessages { version, stamp, .. }| {
             (version, Envelope { stamp, content: None, stage: ShutdownStage::Running })
         });
-        let (mut stamped, mut stage) = (0, ShutdownStage::Running);
+        let mut stamped = 0;
+        let mut stage = ShutdownStage::Running;
         for (version, envelope) in skipped.into_iter().chain(held) {
             let Envelope { stamp, content, .. } = envelope;
-            (stamped, stage) = (stamped.max(version), envelope.stage);
+            stamped = stamped.max(version);
+            stage = envelope.stage;
             if !position.is_before(stamp) || stamp.generation > copy.generation {
                 continue;
             }
@@ -110,7 +113,8 @@ impl Inbox {
         }
 
         // Record what the host needs to pass these messages on, and to drop them in time.
-        let (now_us, kept_ms) = (arrival.now.uptime_us, header.kept_ms);
+        let now_us = arrival.now.uptime_us;
+        let kept_ms = header.kept_ms;
         let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
         let has_failed = copy.extras.member_state == MemberState::Failed;
@@ -197,7 +201,8 @@ impl Inbox {
                 self.evicted.insert(short);
             }
         } else if let Some(sender) = view.copies.message_sender(short) {
-            let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
+            let last = self.positions.of(sender.origin).last;
+            let clock = sender.clock.read(now);
             let arrival = ArrivalClocks { now, clock, acquaintance_ms: 0 };
             self.queues.add_gap(id, |start| start.judge(last, &arrival));
         }
@@ -241,7 +246,8 @@ impl Inbox {
         }
         let Some(sender) = view.copies.senders.others.get(&short).copied() else { return };
         Arc::make_mut(&mut view.copies.senders.others).remove(&short);
-        let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
+        let recent = self.recent.remove(&short);
+        let position = self.positions.of(sender.origin);
         let kept_ms = recent.map_or(KEPT_MS, |recent| recent.header.kept_ms);
         position.until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
         self.tell_peers(view, id, sender, kept_ms);
@@ -251,7 +257,8 @@ impl Inbox {
         let MessageSender { origin, clock, is_delivered, .. } = sender;
         let last = OmittedMessages { origin, stamp: self.positions.of(origin).last, version: 0 };
         if last.stamp.number > 0 {
-            let (is_needed, until_us) = (!is_delivered, view.moment().uptime_us + 2000 * kept_ms);
+            let is_needed = !is_delivered;
+            let until_us = view.moment().uptime_us + 2000 * kept_ms;
             remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
         }
     }
@@ -275,7 +282,8 @@ impl Inbox {
             let age_us = arrival.clock.age_us(last.stamp);
             if age_us < now_us.max(2000 * kept_ms) {
                 let clock = SenderClock::new(arrival.clock, arrival.now);
-                let (is_needed, until_us) = (age_us <= now_us, now_us + 1000 * kept_ms);
+                let is_needed = age_us <= now_us;
+                let until_us = now_us + 1000 * kept_ms;
                 remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
             }
         }

@@ -50,7 +50,8 @@ impl MessageKeys {
         max_bytes: usize,
         old_ms: Option<u64>,
     ) -> (u32, usize) {
-        let (mut needed, mut dropped) = (self.bytes + bytes, 0);
+        let mut needed = self.bytes + bytes;
+        let mut dropped = 0;
         while needed > max_bytes
             && let Some(next) = self.kept.get(dropped)
         {

@@ -59,7 +59,8 @@ impl Poster {
         kept_ms: u64,
     ) -> Result<(u64, MessageStamp), Error> {
         data.writer().check_writable()?;
-        let (limits, topic_len) = (&data.state.env.config.limits, content.topic.len() as u64);
+        let limits = &data.state.env.config.limits;
+        let topic_len = content.topic.len() as u64;
         let max_bytes = MAX_BYTES.min(limits.participant_bytes / 4) as usize;
         let max_len = limits.value_bytes.saturating_sub(Content::OVERHEAD as u64 + topic_len);
         Limit::KeyBytes.check(topic_len.max(MARKER.len() as u64), 0, limits.key_bytes)?;
@@ -72,7 +73,8 @@ impl Poster {
             }
             _ => self.begin(data, kept_ms)?,
         };
-        let (generation, number) = (data.own().generation, self.last.number + 1);
+        let generation = data.own().generation;
+        let number = self.last.number + 1;
         let stamp = MessageStamp {
             generation,
             number,
@@ -93,7 +95,8 @@ impl Poster {
         data.state.view.copies.senders.own =
             Some(MessageSender { stamped: self.posted, clock, ..own });
         self.keys.fill(index, value.len(), now_ms);
-        (self.last, self.stage) = (stamp, ShutdownStage::Running);
+        self.last = stamp;
+        self.stage = ShutdownStage::Running;
         self.delete_oldest(data, dropped.saturating_sub(1));
         Ok((own.origin, stamp))
     }
@@ -102,7 +105,8 @@ impl Poster {
     /// the host rejoins after it has departed.
     #[cold]
     fn begin(&mut self, data: &mut Data, kept_ms: u64) -> Result<MessageSender, Error> {
-        let (now, origin) = (data.state.moment(), self.origin);
+        let now = data.state.moment();
+        let origin = self.origin;
         let clock =
             SenderClock::new(Reading { now_us: now.wall_us, lag_ms: 0, steady_ms: EVER_MS }, now);
         let own = *data.state.view.copies.senders.own.get_or_insert(MessageSender {
@@ -189,7 +193,8 @@ impl Poster {
     /// Continues the numbers and the keys of the messages that a restored map has.
     pub(super) fn adopt(&mut self, data: &Data) {
         let Some(own) = data.state.copies.senders.own else { return };
-        let (log, clock) = (&data.own().log, own.clock.read(data.state.moment()));
+        let log = &data.own().log;
+        let clock = own.clock.read(data.state.moment());
         let stamps = log.after(0).filter_map(|entry| Some(Envelope::of(&entry)?.stamp));
         self.last = stamps.max().unwrap_or(self.last);
         // A forged file must not make the next number too large for a varint.

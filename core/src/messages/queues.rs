@@ -85,7 +85,8 @@ impl Queues {
         content: Content<'_>,
         judge: impl Fn(&ReaderStart) -> Timeliness,
     ) {
-        let (Content { topic, value, .. }, mut message) = (content, None);
+        let Content { topic, value, .. } = content;
+        let mut message = None;
         for queue in self.all.values_mut() {
             let new = || Delivery::new(MessageKind::Message, sender, topic, value);
             match judge(&queue.start) {

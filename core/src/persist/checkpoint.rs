@@ -53,7 +53,8 @@ impl Checkpoint {
         let Checkpoint { view, nonces, untimed_above, is_relaxed } = self;
         let mut next = Vec::new();
         for nonce in nonces {
-            let (cluster, id) = (view.env.cluster, view.id());
+            let cluster = view.env.cluster;
+            let id = view.id();
             let process = ProcessInfo { cluster, id, nonce: *nonce, is_relaxed: *is_relaxed };
             Record::Process(process).put(&mut next);
         }
@@ -124,7 +125,8 @@ impl StoredCopies {
         for (short, copy) in checkpoint.view.all_others() {
             summaries.insert(short, CopySummary::of(copy));
         }
-        let (clock, ledger) = (checkpoint.view.env.clock, checkpoint.view.shared().ledger_mark());
+        let clock = checkpoint.view.env.clock;
+        let ledger = checkpoint.view.shared().ledger_mark();
         StoredCopies { summaries, clock, ledger }
     }
 

@@ -139,7 +139,8 @@ impl Recovery {
     ///
     /// The first error. The records after it are applied if they can be parsed.
     pub fn salvage(&mut self, records: &[u8]) -> Result<(), Error> {
-        let (mut reader, mut result) = (Reader::new(records), Ok(()));
+        let mut reader = Reader::new(records);
+        let mut result = Ok(());
         while !reader.is_empty() {
             let record = Record::read(&mut Reader::new(reader.rest()))?;
             match (&record, self.last) {
@@ -148,7 +149,10 @@ impl Recovery {
                 }
                 (Record::Process(_), Some(_)) => {}
                 // The first chunk is missing, and with it the host's id and its own copy.
-                (_, None) => (self.last, self.has_own) = (Some(Durability::Full), true),
+                (_, None) => {
+                    self.last = Some(Durability::Full);
+                    self.has_own = true;
+                }
                 (_, Some(_)) => self.has_ended = false,
             }
             match self.read_next(&mut reader) {
@@ -194,7 +198,8 @@ impl Recovery {
                 identity.add_earlier_nonce(process.nonce);
                 let is_relaxed = process.is_relaxed;
                 let last = if is_relaxed { Durability::Relaxed } else { Durability::Full };
-                (self.last, self.has_ended) = (Some(last), false);
+                self.last = Some(last);
+                self.has_ended = false;
             }
             Record::Own(change) => {
                 if !change.can_follow(state.own()) {
@@ -302,7 +307,8 @@ impl Recovery {
             nonce: view.env.nonce,
             is_relaxed,
         };
-        let (generation, status) = (view.generation(), view.own().status);
+        let generation = view.generation();
+        let status = view.own().status;
         queue.push(|out| {
             Record::Process(process).put(out);
             if has_lost {

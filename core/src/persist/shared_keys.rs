@@ -85,7 +85,8 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
         return None;
     }
     *position = SharedPosition::now(host);
-    let (view, journal) = (host.view(), &host.data.state.journal);
+    let view = host.view();
+    let journal = &host.data.state.journal;
     let mut out = Vec::new();
     let put = |key: SharedKey<'_>| {
         if key.version > 0 {

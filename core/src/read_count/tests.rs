@@ -82,7 +82,8 @@ fn fill(host: &mut Host, keys: usize) {
 /// `attack` returns the number of reads for a given state size. The tolerance allows for longer
 /// searches in a larger log.
 fn check(attack: impl Fn(usize) -> usize) {
-    let (few, many) = (attack(1_000), attack(16_000));
+    let few = attack(1_000);
+    let many = attack(16_000);
     assert!(many <= 2 * few + 20, "{few} reads grew to {many}");
 }
 

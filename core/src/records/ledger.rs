@@ -76,7 +76,8 @@ impl SharedRef<'_> {
     }
 
     fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Vec<u8> {
-        let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
+        let mut bytes = Vec::new();
+        let stamp = Stamp { lowest: version, bits: 0 };
         // Pick an unused key, because a snapshot must not have a key twice. `KEY` can be in use if
         // an earlier release has gossiped such a record as an ordinary key.
         let mut key = KEY.to_vec();

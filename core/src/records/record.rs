@@ -96,7 +96,8 @@ impl<'a> Record<'a> {
         Ok(match reader.byte()? {
             ENTRY => Record::Own(OwnChange::Entry(Entry::read(reader)?)),
             DEADLINE => {
-                let (version, deadline) = (reader.version()?, reader.varint()?);
+                let version = reader.version()?;
+                let deadline = reader.varint()?;
                 Record::Own(OwnChange::Deadline { version, deadline })
             }
             MEMBERSHIP => {
@@ -106,11 +107,13 @@ impl<'a> Record<'a> {
                 Record::Own(OwnChange::Membership { generation, status, leave_entry })
             }
             START => {
-                let (now_ms, wall_ms) = (reader.varint()?, reader.varint()?);
+                let now_ms = reader.varint()?;
+                let wall_ms = reader.varint()?;
                 Record::Own(OwnChange::Start { now_ms, wall_ms })
             }
             RENAME => {
-                let (id, generation) = (reader.id()?, reader.generation()?);
+                let id = reader.id()?;
+                let generation = reader.generation()?;
                 Record::Own(OwnChange::Rename { id, generation })
             }
             CLOCK => Record::Clock(Clock {

@@ -43,7 +43,8 @@ pub(crate) enum Stored<'a> {
 
 impl<'a> Stored<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>, settings: CopySettings<'_>) -> Result<Self, Error> {
-        let (id, generation) = (reader.id()?, reader.generation()?);
+        let id = reader.id()?;
+        let generation = reader.generation()?;
         match reader.rest().first() {
             Some(&SHARED) => Stored::read_key(id, generation, reader),
             _ => Replica::new(id, generation).read_rest(reader, settings).map(Stored::Map),
@@ -52,15 +53,19 @@ impl<'a> Stored<'a> {
 
     /// Like [`read`](Stored::read), but refuses a participant's map.
     pub(crate) fn read_shared(reader: &mut Reader<'a>) -> Result<Self, Error> {
-        let (id, generation) = (reader.id()?, reader.generation()?);
+        let id = reader.id()?;
+        let generation = reader.generation()?;
         Stored::read_key(id, generation, reader)
     }
 
     /// Reads all fields of a shared key after the generation.
     fn read_key(id: &'a [u8], generation: u64, reader: &mut Reader<'a>) -> Result<Self, Error> {
-        let (status, max_version) = (reader.byte()?, reader.version()?);
-        let (gc_version, horizon) = (reader.version()?, reader.version()?);
-        let (catch_up, suspects) = (reader.byte()?, reader.varint()?);
+        let status = reader.byte()?;
+        let max_version = reader.version()?;
+        let gc_version = reader.version()?;
+        let horizon = reader.version()?;
+        let catch_up = reader.byte()?;
+        let suspects = reader.varint()?;
         let key = SharedKey::new(id, reader.slice()?);
         // A shared key has a single entry, or none if only fragments of it have arrived.
         let mut entries = Reader::new(key.bytes);
@@ -157,7 +162,8 @@ impl Replica {
             1 => Some(CatchUp::read(reader)?),
             _ => return Err(MALFORMED),
         };
-        let (mut suspects, mut last) = (Suspects::default(), 0);
+        let mut suspects = Suspects::default();
+        let mut last = 0;
         for _ in 0..reader.varint()? {
             let version = reader.version()?;
             if last >= version {

@@ -257,8 +257,10 @@ impl<'a> Comparer<'a, '_> {
     /// Compares every participant that the digest lists, and every local copy in a part of the
     /// digest's range. If a copy in that part is not listed, the peer does not have it.
     fn digest(&mut self, digest: Digest<'_>, sample: Sample, is_sweep: bool) {
-        let (view, range) = (self.view, digest.range);
-        let (mut part, mut key_bytes) = (sample.part(view, &digest, is_sweep), 0);
+        let view = self.view;
+        let range = digest.range;
+        let mut part = sample.part(view, &digest, is_sweep);
+        let mut key_bytes = 0;
         let distance = |short| range.distance(short);
         let mut lines = digest.lines().peekable();
         // The state of the peer's copy of this host's map. It counts as version 0 if the digest
@@ -305,7 +307,8 @@ impl<'a> Comparer<'a, '_> {
             is_sweep.then(|| Swept { first: part.first, next: part.last.wrapping_add(1) });
         summary.coverage =
             if part.is_complete() { Coverage::Complete } else { Coverage::PartialDigest };
-        (summary.until, summary.missing_until) = (range.end(), part.end());
+        summary.until = range.end();
+        summary.missing_until = part.end();
     }
 
     /// Compares the participants in which the peer's sketch differs from this host's. Also compares

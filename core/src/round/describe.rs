@@ -91,7 +91,8 @@ pub(crate) fn describe(
     put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
     {
-        let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
+        let writer = &*refusal.writer;
+        let ahead_ms = millis(refusal.ahead);
         out.refused(Refused { writer, ahead_ms });
     }
 }
@@ -352,7 +353,8 @@ impl RequestSections {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
             }
             if let Some(partial) = view.partial(short) {
-                let (version, len) = (partial.version(), partial.len() as u64);
+                let version = partial.version();
+                let len = partial.len() as u64;
                 FragmentLine { short, version, len }.put(fragments);
             }
         }

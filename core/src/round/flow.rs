@@ -113,7 +113,8 @@ impl Flow {
     pub(crate) fn on_syn(&mut self, budget: u64, participants: u64) {
         self.even_share = self.even_share.or(Some(self.even_share_of(budget, participants)));
         if *self.unanswered_ms.get_or_insert(0) >= PATIENCE * self.period_ms() {
-            (self.allowed, self.unanswered_ms) = (self.allowed / 2, Some(0));
+            self.allowed /= 2;
+            self.unanswered_ms = Some(0);
         }
     }
 
@@ -138,7 +139,8 @@ impl Flow {
     /// Records the start of a round, as either of its hosts sees it.
     fn on_round(&mut self, peer: Option<Rates>, budget: u64, participants: u64) {
         let own = self.rates();
-        (self.budget, self.unanswered_ms) = (budget * BYTE, None);
+        self.budget = budget * BYTE;
+        self.unanswered_ms = None;
         self.gap_ms = smooth(self.gap_ms, core::mem::take(&mut self.idle_ms));
         let even_share = self.even_share_of(budget, participants);
         self.even_share = Some(even_share);

@@ -37,7 +37,8 @@ impl Lack {
         if copy.write().is_some_and(|write| write.is_stub()) {
             return None;
         }
-        let (copy, is_shared) = (copy.head(), copy.is_key());
+        let is_shared = copy.is_key();
+        let copy = copy.head();
         let (from, to) = match payload {
             _ if is_shared => (0, copy.max_version),
             Payload::HeaderOnly(EVICTED) => (0, EVICTED),

@@ -212,7 +212,8 @@ mod tests {
     #[test]
     fn a_participant_that_keeps_writing_does_not_hold_up_the_others() {
         let truncation = |to, horizon| Truncation { short: 320, generation: 1, to, horizon };
-        let (first, next) = (ResumePoint { short: 320, until: 90 }, Some(at(336)));
+        let first = ResumePoint { short: 320, until: 90 };
+        let next = Some(at(336));
         assert_eq!(ResumePoint::after_truncation(None, truncation(50, 90), true), Some(first));
         assert_eq!(
             ResumePoint::after_truncation(Some(at(320)), truncation(50, 90), true),

@@ -51,7 +51,8 @@ impl Sample {
     /// For a datagram, it has at most `max_copies` copies, plus one for each byte of the digest. A
     /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
     pub(super) fn part(&self, view: &View, digest: &Digest<'_>, is_sweep: bool) -> Range {
-        let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
+        let range = digest.range;
+        let max_copies = digest.len() + self.max_copies;
         if self.policy.resumes
             || view.held_count() <= max_copies
             || view.in_range(range).nth(max_copies).is_none()

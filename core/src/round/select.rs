@@ -216,7 +216,8 @@ fn in_sequence<'m, 'a: 'm>(
     missing: impl Iterator<Item = &'m Missing<'a>>,
     mut free: Quota,
 ) -> OmittedUpdates {
-    let (start, mut omitted) = (out.len(), OmittedUpdates::default());
+    let start = out.len();
+    let mut omitted = OmittedUpdates::default();
     for missing in missing {
         if omitted.truncated.is_none() {
             let has_much = missing.partial.is_some_and(|(_, len)| len >= MIN_CONTINUED_LEN);
@@ -242,7 +243,8 @@ fn side_by_side(
     share: usize,
     mut free: Quota,
 ) -> OmittedUpdates {
-    let (start, mut omitted) = (out.len(), OmittedUpdates::default());
+    let start = out.len();
+    let mut omitted = OmittedUpdates::default();
     for missing in missing {
         let reserved = free.entries.saturating_sub(share);
         free.entries -= reserved;
@@ -276,7 +278,8 @@ fn even_share(missing: &[Missing<'_>], free: Quota) -> usize {
 /// Whether participant deltas with these numbers of bytes and of updates fit into `free`.
 fn fit_together(mut sizes: impl Iterator<Item = (usize, usize)>, free: Quota) -> bool {
     let left = sizes.try_fold(free, |free, (bytes, entries)| {
-        let (bytes, entries) = (free.bytes.checked_sub(bytes)?, free.entries.checked_sub(entries)?);
+        let bytes = free.bytes.checked_sub(bytes)?;
+        let entries = free.entries.checked_sub(entries)?;
         Some(Quota { bytes, entries })
     });
     left.is_some()

@@ -78,7 +78,8 @@ impl Sweep {
         budget: usize,
         usual: Request,
     ) -> (Request, bool) {
-        let (largest, lap) = (largest_sketch(view, budget), lap(view, budget));
+        let largest = largest_sketch(view, budget);
+        let lap = lap(view, budget);
         self.awaits_ack = false;
         if self.phase == Phase::Sample {
             self.phase = Phase::Idle;
@@ -109,7 +110,8 @@ impl Sweep {
         message: &Message<'_>,
         found: SweepFindings,
     ) -> bool {
-        let (peer, is_bulk) = (message.sender.short, found.is_news && message.more.is_some());
+        let peer = message.sender.short;
+        let is_bulk = found.is_news && message.more.is_some();
         self.is_behind = is_bulk || self.is_behind && message.kind != Kind::SynAck;
         if message.kind != Kind::SynAck {
             if message.kind != Kind::Ack || self.peer != peer {
@@ -120,7 +122,8 @@ impl Sweep {
             }
             return mem::take(&mut self.awaits_ack) && !found.has_skipped;
         }
-        let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
+        let largest = largest_sketch(view, found.budget);
+        let swept = Extensions::swept(message);
         self.phase = match (self.phase, swept, found.coverage) {
             (Phase::Sample, Some(_), _) => Phase::Idle,
             (Phase::Idle, Some(_), _) if found.is_news || !view.summary.unfinished.is_empty() => {
@@ -157,7 +160,8 @@ impl Sweep {
         if is_futile || found.has_skipped {
             // Give up. If the sweep was futile, `wasted` stays near its limit, so each later round
             // causes at most one extra round.
-            (self.phase, self.wasted) = (Phase::Idle, self.wasted - usize::from(is_futile));
+            self.phase = Phase::Idle;
+            self.wasted -= usize::from(is_futile);
             self.peer = peer;
             self.awaits_ack = false;
             return false;

@@ -198,7 +198,8 @@ impl Terms {
             return Err(Error::Malformed("another kind of message was expected"));
         }
         if self.is_read_only() {
-            (message.delta, message.pull) = (None, message.kind == Kind::Syn);
+            message.delta = None;
+            message.pull = message.kind == Kind::Syn;
             Extensions::remove_changes(&mut message);
         }
         Ok(message)

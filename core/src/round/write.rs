@@ -79,7 +79,8 @@ pub(super) fn write(
         Request::Want(_) => 0,
         _ => extensions.wanted_len().min(max_delta.saturating_sub(for_updates) / 2),
     };
-    let (start, for_request) = (out.len(), space - for_updates - for_extensions);
+    let start = out.len();
+    let for_request = space - for_updates - for_extensions;
     out.within(for_request, |out| describe(out, view, &request, peer, rng, terms));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.

@@ -102,7 +102,8 @@ fn from_base64(text: &[u8]) -> Option<Key> {
     }
     let mut key = Key::default();
     let mut bytes = key.iter_mut();
-    let (mut bits, mut count) = (0_u16, 0);
+    let mut bits = 0_u16;
+    let mut count = 0;
     for digit in digits {
         let value = match digit {
             b'A'..=b'Z' => digit - b'A',
@@ -112,7 +113,8 @@ fn from_base64(text: &[u8]) -> Option<Key> {
             b'/' | b'_' => 63,
             _ => return None,
         };
-        (bits, count) = (bits << 6 | u16::from(value), count + 6);
+        bits = bits << 6 | u16::from(value);
+        count += 6;
         if count >= 8 {
             count -= 8;
             *bytes.next()? = (bits >> count) as u8;

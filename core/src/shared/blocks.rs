@@ -117,7 +117,8 @@ impl Blocks {
         };
         let block = &mut self.all[number as usize];
         let offset = block.end;
-        (block.end, block.used) = (offset + len as u32, block.used + len as u32);
+        block.end = offset + len as u32;
+        block.used += len as u32;
         if block.capacity() < block.end as usize {
             block.grow(block.end.next_power_of_two() as usize);
         }

@@ -73,7 +73,8 @@ impl KeyStore {
         first: ShortId,
         last: ShortId,
     ) -> impl Iterator<Item = (ShortId, SharedKey<'_>)> {
-        let (mut rows, mut loaded) = (self.parts.rows.range(first, last), 0);
+        let mut rows = self.parts.rows.range(first, last);
+        let mut loaded = 0;
         core::iter::from_fn(move || {
             if loaded == 0 {
                 self.parts.blocks.load(rows.clone().take(LOAD_AHEAD).map(KeyRow::address));
@@ -127,7 +128,8 @@ impl KeyStore {
         if let Some(address) = rows.remove(short) {
             let len = len(&decode(blocks.at(address)));
             blocks.release(address, len);
-            (self.len, self.bytes) = (self.len - 1, self.bytes - len);
+            self.len -= 1;
+            self.bytes -= len;
         }
     }
 
@@ -148,8 +150,10 @@ impl Parts {
     fn move_out(&mut self, block: u32, records: &[u8], cluster: u64) {
         let mut offset = 0;
         while offset < records.len() {
-            let (key, address) = (decode(&records[offset..]), (block, offset as u16));
-            let (short, len) = (shared_short_id(cluster, key.key), len(&key));
+            let key = decode(&records[offset..]);
+            let address = (block, offset as u16);
+            let short = shared_short_id(cluster, key.key);
+            let len = len(&key);
             if self.rows.get(short).is_some_and(|row| row.address() == address) {
                 self.blocks.release(address, len);
                 let (address, record) = self.blocks.replace(None, len);

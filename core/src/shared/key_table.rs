@@ -64,15 +64,18 @@ impl KeyChunk {
     /// Spreads sorted rows over a new chunk.
     fn new(rows: &[KeyRow]) -> Self {
         let len = rows.len();
-        let (first, last) = (rows[0].short, rows[len - 1].short);
+        let first = rows[0].short;
+        let last = rows[len - 1].short;
         let size = len * 100 / NEW_LOAD + 2;
         let buckets = repeat_with(|| KeyRow::new(GAP, (0, 0))).take(size).collect();
         let scale = u64::MAX / ((last - first) / size as u64 + 1);
-        let (mut chunk, mut free) = (KeyChunk { buckets, len, scale }, 0);
+        let mut chunk = KeyChunk { buckets, len, scale };
+        let mut free = 0;
         let buckets = Arc::make_mut(&mut chunk.buckets);
         for (row, latest) in rows.iter().zip(size - len..) {
             let at = guess(row.short - first, scale).max(free).min(latest);
-            (buckets[at], free) = (row.clone(), at + 1);
+            buckets[at] = row.clone();
+            free = at + 1;
         }
         chunk
     }
@@ -119,7 +122,8 @@ impl KeyTable {
     pub(super) fn put(&mut self, short: ShortId, write: impl FnOnce(Option<&KeyRow>) -> Address) {
         let place = self.search(short);
         let old = place.and_then(|place| self.row_at(place, short));
-        let (is_new, row) = (old.is_none(), KeyRow::new(short, write(old)));
+        let is_new = old.is_none();
+        let row = KeyRow::new(short, write(old));
         match place {
             Some(place) if is_new => self.insert(place, row),
             Some(place) => Arc::make_mut(&mut self.chunks[place.chunk].buckets)[place.bucket] = row,

@@ -277,7 +277,8 @@ impl<'a> Keys<'a> {
         if let Some(held) = self.read().key(key)
             && held.is_hidden != is_hidden
         {
-            let (short, withheld) = (shared_short_id(self.env().cluster, key), held.withheld);
+            let short = shared_short_id(self.env().cluster, key);
+            let withheld = held.withheld;
             self.view.keys.mark(short, |key| key.is_hidden = is_hidden);
             self.mark(short, withheld, true);
         }
@@ -289,8 +290,8 @@ impl<'a> Keys<'a> {
         let Some(old) = self.view.get(short) else { return };
         let is_early =
             old.write().is_some_and(|write| self.index.stubs.is_early(old.version, &write));
-        let (before, after) =
-            (Footprint::of(&old), Footprint::of(&SharedKey { withheld, is_early, ..old }));
+        let before = Footprint::of(&old);
+        let after = Footprint::of(&SharedKey { withheld, is_early, ..old });
         let changed_at = match is_reported {
             true => self.ground.journal.note(short, old.changed_at, CopyState::UNKNOWN),
             false => old.changed_at,
@@ -453,7 +454,8 @@ impl Keys<'_> {
         let mut bytes = Vec::new();
         write.stub(held.order().1).put(&mut bytes, &key, Stamp { lowest: held.version, bits: 0 });
         // The stub is another form of the same write, so the journal gets no record.
-        let (before, changed_at) = (Footprint::of(&held), held.changed_at);
+        let before = Footprint::of(&held);
+        let changed_at = held.changed_at;
         let stub = SharedKey::new(&key, &bytes);
         self.view.keys.put(short, &stub, |_| changed_at);
         self.account(short, before, Footprint::of(&stub));

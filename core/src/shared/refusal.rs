@@ -32,7 +32,8 @@ impl Refusal {
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (writer, refused_by) = (self.writer.escape_ascii(), self.refused_by.escape_ascii());
+        let writer = self.writer.escape_ascii();
+        let refused_by = self.refused_by.escape_ascii();
         let days = self.ahead.as_secs() / (24 * 3600);
         write!(
             f,

@@ -310,7 +310,8 @@ impl Remembered {
     /// in the host's own list then arrived after all others had been written. To allow for skewed
     /// clocks, it is enough that this key arrived in the second half of the time the list covers.
     pub(crate) fn note_arrival(&mut self, key: Expiring, now_ms: u64) -> bool {
-        let (newest_ms, recent) = (self.newest().map_or(0, time_of), &mut self.by_version.top);
+        let newest_ms = self.newest().map_or(0, time_of);
+        let recent = &mut self.by_version.top;
         if let Some(arrival_ms) = recent.get_mut(&key.by_version()) {
             *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
             self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
@@ -347,7 +348,8 @@ impl Remembered {
     /// Like [`expiring_between`](Remembered::expiring_between), for the gossiped keys that have no
     /// value.
     pub(crate) fn valueless_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
-        let (from, to) = (Expiring::after(one.min(other)), Expiring::after(one.max(other)));
+        let from = Expiring::after(one.min(other));
+        let to = Expiring::after(one.max(other));
         let keys = self.by_end.rest.range(from..to).chain(self.by_end.top.range(from..to));
         keys.map(|(key, ())| *key).filter(|key| !self.values.contains(key))
     }

@@ -162,7 +162,8 @@ mod tests {
         let of_writer = [span(0, 1, 10, 20), span(0, 1, 15, 30), span(0, 1, 32, 40)];
         let of_keys = [span(7, 1, 12, 12), span(8, 2, 5, 5), span(8, 3, 9, 9), span(9, 1, 31, 31)];
         let all = of_writer.into_iter().chain(of_keys);
-        let (forwards, backwards) = (table(all.clone()), table(all.rev()));
+        let forwards = table(all.clone());
+        let backwards = table(all.rev());
         let expected = [span(0, 1, 10, 30), of_writer[2], span(8, 0, 5, 9), of_keys[3]];
         assert_eq!(forwards.since(0).collect::<Vec<_>>(), expected);
         assert_eq!(forwards.outline(), backwards.outline());

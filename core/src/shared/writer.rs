@@ -169,7 +169,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let held = held.as_ref();
         let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.expiry_ms());
         // Cap the expiry time: on the wire, a higher one marks an expired value, not a delete.
-        let (end_ms, remembered) = (end_ms.min(MAX_VERSION), self.keys.remembered());
+        let end_ms = end_ms.min(MAX_VERSION);
+        let remembered = self.keys.remembered();
         if held.is_some_and(|held| self.keys.read().value_at(held, || millis(now)).is_some()) {
             // Backdate the delete to `until`. But if the list of deletes is filling up, go no
             // further back than its newest one, because hosts forget the oldest delete first.
@@ -211,8 +212,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             let max = self.keys.env().config.limits.shared_keys;
             return Err(Error::Limit { limit: Limit::SharedKeys, value: u64::MAX, max });
         };
-        let (held, config) =
-            (self.writes.newer(self.keys.read(), key, shown), &self.keys.env().config);
+        let held = self.writes.newer(self.keys.read(), key, shown);
+        let config = &self.keys.env().config;
         let is_permanent = value.is_some() && end_ms == 0;
         let counted = held.filter(|held| held.withheld.is_none()).and_then(|held| held.write());
         if is_permanent && !counted.is_some_and(|write| write.is_permanent()) {

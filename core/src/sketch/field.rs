@@ -37,13 +37,16 @@ pub(crate) const fn signed(value: i64) -> u64 {
 /// Uses the extended Euclidean algorithm, which is fast for small values. Most version differences
 /// are small.
 pub(crate) fn inverse(value: u64) -> Option<u64> {
-    let (mut older, mut newer) = (P, value);
-    let (mut older_factor, mut newer_factor) = (0, 1);
+    let mut older = P;
+    let mut newer = value;
+    let mut older_factor = 0;
+    let mut newer_factor = 1;
     while newer > 1 {
         let quotient = older / newer;
         (older, newer) = (newer, older % newer);
         let factor = sub(older_factor, mul(reduce(quotient), newer_factor));
-        (older_factor, newer_factor) = (newer_factor, factor);
+        older_factor = newer_factor;
+        newer_factor = factor;
     }
     (newer == 1).then_some(newer_factor)
 }

@@ -78,7 +78,8 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
         }
     }
     let filled = cells.iter().filter(|cell| **cell != Cell::default()).count();
-    let (is_complete, undecoded) = (filled == 0, estimate(filled, size));
+    let is_complete = filled == 0;
+    let undecoded = estimate(filled, size);
     Peeled { found: found.len(), differences: merged(found), is_complete, undecoded }
 }
 
@@ -106,8 +107,10 @@ fn estimate(filled: usize, size: usize) -> usize {
     }
     // Solve for n with the series -ln(1 - x) = x + x²/2 + x³/3 + ..., where x = filled / size.
     // Twelve terms are enough: it converges slowly only if the sketch is overloaded anyway.
-    let (filled, size) = (filled as u64, size as u64);
-    let (mut term, mut sum) = (filled << 16, 0);
+    let filled = filled as u64;
+    let size = size as u64;
+    let mut term = filled << 16;
+    let mut sum = 0;
     for nth in 1..=12 {
         sum += term / size / nth;
         term = term * filled / size;
@@ -160,8 +163,10 @@ mod tests {
         all.dedup();
         let of = |map: &BTreeMap<ShortId, Numbers>, short| map.get(&short).copied();
         let differences = all.into_iter().map(|short| {
-            let (mine, theirs) = (of(mine, short), of(theirs, short));
-            let (mine, theirs) = (mine.unwrap_or_default(), theirs.unwrap_or_default());
+            let mine = of(mine, short);
+            let theirs = of(theirs, short);
+            let mine = mine.unwrap_or_default();
+            let theirs = theirs.unwrap_or_default();
             let generation = theirs.0.wrapping_sub(mine.0) as i64;
             Difference { short, generation, version: theirs.1.wrapping_sub(mine.1) as i64 }
         });
@@ -207,7 +212,8 @@ mod tests {
     fn compare(rng: &mut Rng, cases: usize) {
         let mut full = [FullSketch::new(9), FullSketch::new(9)];
         let mut complete = 0;
-        let (mut small, mut failed) = (0, 0);
+        let mut small = 0;
+        let mut failed = 0;
         for _ in 0..cases {
             let row = ROW_LENGTHS[rng.usize(..9)];
             let size = if rng.u8(..8) == 0 { 1 } else { ROWS * row };

@@ -351,7 +351,8 @@ fn merge<'a>(
     maps: impl Iterator<Item = (ShortId, &'a Replica)>,
     keys: impl Iterator<Item = (ShortId, SharedKey<'a>)>,
 ) -> impl Iterator<Item = (ShortId, Held<'a>)> {
-    let (mut maps, mut keys) = (maps.peekable(), keys.peekable());
+    let mut maps = maps.peekable();
+    let mut keys = keys.peekable();
     core::iter::from_fn(move || match (maps.peek(), keys.peek()) {
         (map, Some(key)) if map.is_none_or(|map| key.0 < map.0) => {
             keys.next().map(|(short, key)| (short, Held::Key(key)))

@@ -114,7 +114,8 @@ impl Endpoint {
     }
 
     pub(super) fn start_round(&mut self, syn: Vec<u8>) {
-        (self.session.asked, self.expected) = (None, Some(Kind::SynAck));
+        self.session.asked = None;
+        self.expected = Some(Kind::SynAck);
         if let Some(pusher) = &mut self.pusher {
             pusher.cursor.on_round_started();
         }
@@ -131,7 +132,8 @@ impl Endpoint {
     /// accepts, if the queue is empty.
     #[inline]
     pub(crate) fn push(&mut self, data: &mut Data, wants: impl Fn(Source) -> bool) {
-        let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
+        let terms = self.terms(None);
+        let is_responder = self.first_kind.is_some();
         let Some(pusher) = &mut self.pusher else { return };
         if self.error.is_some() {
             return;

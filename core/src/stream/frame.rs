@@ -112,7 +112,8 @@ mod tests {
         frames.iter().for_each(|frame| outbound.push(frame));
         let bytes = outbound.take(usize::MAX);
         for size in 1..=bytes.len() {
-            let (mut inbound, mut received) = (Inbound::default(), Vec::new());
+            let mut inbound = Inbound::default();
+            let mut received = Vec::new();
             for mut chunk in bytes.chunks(size) {
                 while let Some(frame) = inbound.take(&mut chunk, 300).expect("valid frames") {
                     received.push(frame);

@@ -101,7 +101,8 @@ impl Pusher {
     /// Announces that this end answers *questions*, which ask whether it holds the peer's state.
     /// The answer is a *receipt*. With `is_required`, pushes need a peer that gives receipts too.
     pub const fn offer_receipts(&mut self, is_required: bool) {
-        (self.offer.gives_receipts, self.offer.accepts_pushes) = (true, !is_required);
+        self.offer.gives_receipts = true;
+        self.offer.accepts_pushes = !is_required;
     }
 
     /// Whether both ends have announced that they answer questions.
@@ -314,7 +315,8 @@ impl Pusher {
                 .put(&mut out);
             return Some(terms.pack(out.finish(), false, data.state.rng.u64(..)));
         }
-        let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
+        let start = out.len();
+        let must_answer = mem::take(&mut self.must_answer);
         let mut lines = Vec::new();
         if has_changes {
             let is_for_node = self.has_receipts();

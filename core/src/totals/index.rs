@@ -94,7 +94,8 @@ impl TotalsIndex {
                 let is_it = |total: &Total| total.name() == name.whole;
                 let entry = self.totals.entry(hash(name.whole), is_it, |it| hash(it.name()));
                 let total = entry.or_insert_with(|| Total::new(name.whole)).into_mut();
-                let (shares, windows) = (total.shares().len(), total.sums().len());
+                let shares = total.shares().len();
+                let windows = total.sums().len();
                 let line = total.merge(
                     name.prefix_len,
                     share,
@@ -199,7 +200,8 @@ impl TotalsIndex {
         if now_ms < self.due_ms {
             return;
         }
-        let (mut due_ms, mut prolonged) = (u64::MAX, Vec::new());
+        let mut due_ms = u64::MAX;
+        let mut prolonged = Vec::new();
         let mut is_gone = |start_ms, end_ms, expiry_ms| {
             let is_gone = expiry_ms <= now_ms && has_expired(start_ms, expiry_ms);
             if !is_gone {
@@ -208,7 +210,8 @@ impl TotalsIndex {
             }
             is_gone
         };
-        (self.ended, self.ended_weight) = (0, 0);
+        self.ended = 0;
+        self.ended_weight = 0;
         self.totals.retain(|total| {
             let dropped = total.drop_windows(&mut self.records, |it| {
                 is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms())

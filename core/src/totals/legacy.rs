@@ -53,7 +53,8 @@ fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
 pub(super) fn cleared(record: &TotalRecord) -> Option<(Vec<u8>, Vec<u8>)> {
     let Share { slot, window, own: Adds { count, amount }, keep_ms, .. } =
         record.share().filter(|share| share.turn == 0)?;
-    let (len, start_ms) = (record.prefix_len, window.start_ms);
+    let len = record.prefix_len;
+    let start_ms = window.start_ms;
     let value = format!("\"share {len} {start_ms} {count} {amount} {keep_ms} {keep_ms}\"");
     Some((text::key(&record.whole, *slot), value.into()))
 }

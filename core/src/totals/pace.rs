@@ -45,7 +45,8 @@ impl UpkeepPace {
 
     /// Whether an upkeep is due. If so, this plans the next one.
     pub(super) fn take_upkeep(&mut self, view: &View) -> bool {
-        let (now_ms, Range { start, end }) = (view.env.elapsed_ms, UPKEEP_MS);
+        let now_ms = view.env.elapsed_ms;
+        let Range { start, end } = UPKEEP_MS;
         let is_due = self.next_upkeep_ms <= now_ms;
         if is_due {
             let chance = keyed_hash(view.env.nonce, now_ms, view.id());

@@ -53,12 +53,14 @@ impl PackDraft {
 
     /// Adds a further record, if it fits.
     fn add_within(&mut self, max_len: usize, name: &[u8], fact: &Fact) -> bool {
-        let (len, expiry_ms) = (self.value.len(), self.expiry_ms);
+        let len = self.value.len();
+        let expiry_ms = self.expiry_ms;
         self.add(name, fact);
         let fits = self.value.len() <= max_len;
         if !fits {
             self.value.truncate(len);
-            (self.value[len - 1], self.expiry_ms) = (b'"', expiry_ms);
+            self.value[len - 1] = b'"';
+            self.expiry_ms = expiry_ms;
         }
         fits
     }
@@ -128,7 +130,8 @@ impl PackWriter<'_> {
     /// remember expired keys, so this prefers the key of an outdated pack to a new one.
     fn survey(&mut self) -> (u64, usize) {
         let half = self.half();
-        let (mut unused, mut small) = (self.slot << PLACE_BITS, 0);
+        let mut unused = self.slot << PLACE_BITS;
+        let mut small = 0;
         let mut oldest_free = None;
         for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
             unused += u64::from(number == unused);
@@ -167,7 +170,8 @@ impl PackWriter<'_> {
         let mut counts = [0; usize::BITS as usize];
         self.packs().filter_map(|(_, it)| tier(it)).for_each(|tier| counts[tier as usize] += 1);
         let fullest = (0..usize::BITS).max_by_key(|tier| counts[*tier as usize]);
-        let (mut merged, mut records) = (Vec::new(), Vec::new());
+        let mut merged = Vec::new();
+        let mut records = Vec::new();
         for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
             if tier(pack) == fullest {
                 merged.push(number);
@@ -210,7 +214,8 @@ impl PackWriter<'_> {
         // Records with similar expiry times go together, so that most packs simply expire.
         records.sort_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
-        let (mut drafts, max_len) = (Vec::<PackDraft>::new(), 2 * self.half());
+        let mut drafts = Vec::<PackDraft>::new();
+        let max_len = 2 * self.half();
         for record in records {
             let name = &record.whole[self.prefix.len()..];
             if !drafts.last_mut().is_some_and(|it| it.add_within(max_len, name, &record.fact)) {

@@ -96,7 +96,8 @@ impl Adder {
         let age_ms = now_ms.checked_sub(window.start_ms).unwrap_or(1);
         let time = age_ms.max(until >> TAG_BITS) + 1;
         let turn = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
-        let (own, keep_ms) = (Adds::default(), window.end_ms);
+        let own = Adds::default();
+        let keep_ms = window.end_ms;
         let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(keep_ms, u64::max);
         Some(Share { slot: self.slot, window, turn, own, base, keep_ms })
     }
@@ -230,7 +231,8 @@ mod tests {
     /// Returns the amount and the length of the line, which must be the same for all orders.
     fn joined(versions: &[Share]) -> (i128, usize) {
         let mut lines = Vec::from_iter((0..200).map(|seed| {
-            let (mut versions, mut line) = (versions.repeat(2), Vec::new());
+            let mut versions = versions.repeat(2);
+            let mut line = Vec::new();
             fastrand::Rng::with_seed(seed).shuffle(&mut versions);
             versions.into_iter().for_each(|share| enter(&mut line, share));
             (amount(&line), line.len())
@@ -259,7 +261,8 @@ mod tests {
         let first = successor(9, &[], 1);
         let late = first.plus(10).expect("no overflow");
         let twin = Share { base: Base::default(), ..successor(2, &[first], 100) };
-        let (heir, mut line) = (successor(3, &[first], 1000), Vec::new());
+        let heir = successor(3, &[first], 1000);
+        let mut line = Vec::new();
         let newer = heir.absorb(&[twin, heir]).expect("no overflow");
         [twin, heir, late, newer].into_iter().for_each(|share| enter(&mut line, share));
         assert_eq!((amount(&line), line.len()), (1111, 1));

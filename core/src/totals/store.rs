@@ -188,7 +188,8 @@ impl TotalsStore {
         let KeyedPack { prefix, number, pack } = self.packs.iter().find(|it| {
             name.whole.starts_with(it.prefix) && !it.pack.is_legacy && it.pack.has(ended)
         })?;
-        let (prefix, mut draft) = (&name.whole[..prefix.len()], PackDraft::default());
+        let prefix = &name.whole[..prefix.len()];
+        let mut draft = PackDraft::default();
         for record in pack.needed(&self.index.records).filter(|it| it.id != ended) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
@@ -229,7 +230,8 @@ impl TotalsStore {
         slot: u64,
         patience_ms: u64,
     ) -> Result<(), Error> {
-        let (now_ms, elapsed_ms) = (data.state.shared().now_ms(), data.state.env.elapsed_ms);
+        let now_ms = data.state.shared().now_ms();
+        let elapsed_ms = data.state.env.elapsed_ms;
         let half = max_pack_len(&data.state.env.config.limits) / 2;
         // Skip the expired packs, because they may be live by the clocks of other hosts.
         let mut idle = Vec::from_iter(self.packs.iter().filter(|KeyedPack { pack, .. }| {
@@ -239,7 +241,8 @@ impl TotalsStore {
         idle.iter_mut().for_each(|it| it.pack.prune(&self.index.records));
         // Small packs lose their duplicates first, so all hosts keep the same copy of a record.
         idle.sort_by_key(|it| (it.pack.needed_count(), it.pack.version, it.prefix, it.number));
-        let (mut wasteful, mut abandoned) = (Vec::<PackPlace>::new(), Vec::<PackPlace>::new());
+        let mut wasteful = Vec::<PackPlace>::new();
+        let mut abandoned = Vec::<PackPlace>::new();
         for KeyedPack { prefix, number, pack } in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;
             if is_wasteful(pack, &self.index.records, now_ms) {

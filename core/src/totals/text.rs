@@ -95,8 +95,10 @@ fn read_fact(mut words: Words<'_>) -> Option<Fact> {
 
 fn read_share(mut words: Words<'_>) -> Option<Share> {
     let slot = decimal(words.next())?;
-    let (start_ms, end_ms) = (words.number()?, words.number()?);
-    let (turn, own) = (words.number()?, words.adds()?);
+    let start_ms = words.number()?;
+    let end_ms = words.number()?;
+    let turn = words.number()?;
+    let own = words.adds()?;
     let base = Base { until: words.number().filter(|until| *until <= turn)?, adds: words.adds()? };
     let window = Window { start_ms, end_ms, stamp: start_ms.checked_add(words.number()?)? };
     Some(Share { slot, window, turn, own, base, keep_ms: end_ms.checked_add(words.number()?)? })
@@ -145,11 +147,13 @@ impl<'a> Words<'a> {
 
     /// Reads 1 to 19 digits.
     pub(super) fn number(&mut self) -> Option<u64> {
-        let (mut number, mut len) = (0, 0);
+        let mut number = 0;
+        let mut len = 0;
         while len < 19
             && let Some(digit @ b'0'..=b'9') = self.0.get(len)
         {
-            (number, len) = (10 * number + u64::from(digit - b'0'), len + 1);
+            number = 10 * number + u64::from(digit - b'0');
+            len += 1;
         }
         self.0 = &self.0[len..];
         (len > 0 && self.next().is_empty()).then_some(number)
@@ -184,15 +188,15 @@ mod tests {
 
     #[test]
     fn a_pack_keeps_the_extreme_numbers_within_its_bound() {
-        let (max, name) = (i64::MAX as u64, [0; 1_000]);
-        let (own, window) = (
-            Adds { count: max, amount: i64::MIN },
-            Window { start_ms: max, end_ms: max, stamp: 2 * max },
-        );
+        let max = i64::MAX as u64;
+        let name = [0; 1_000];
+        let own = Adds { count: max, amount: i64::MIN };
+        let window = Window { start_ms: max, end_ms: max, stamp: 2 * max };
         let base = Base { until: max, adds: own };
         let share = Fact::Share(Share { slot: !0, window, turn: max, own, base, keep_ms: 2 * max });
         let clear = Fact::Clear(Clear { reach: Reach::Prefix, before: max, keep_ms: 1 });
-        let (mut pack, mut found) = (Vec::new(), Vec::new());
+        let mut pack = Vec::new();
+        let mut found = Vec::new();
         put(&mut pack, &name, &share);
         assert!(pack.len() <= 3 * name.len() + PACK_OVERHEAD);
         put(&mut pack, &name, &clear);

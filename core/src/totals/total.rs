@@ -81,14 +81,16 @@ impl Total {
     /// Sums the windows that count now. Overlapping windows are *concurrent*: they all stop
     /// counting when the first of them ends.
     pub(super) fn sum(&self, now_ms: u64) -> Sum {
-        let (mut sum, mut ended_ms) = (Sum::default(), 0);
+        let mut sum = Sum::default();
+        let mut ended_ms = 0;
         for WindowSum { window, amount, is_legacy, .. } in
             self.sums.iter().filter(|it| now_ms < it.expiry_ms())
         {
             if window.stamp < ended_ms && !is_legacy {
                 sum.over_ms = window.end_ms;
             } else if window.end_ms <= now_ms {
-                (ended_ms, sum.over_ms) = (window.end_ms, window.end_ms);
+                ended_ms = window.end_ms;
+                sum.over_ms = window.end_ms;
             } else if window.has_begun(now_ms) {
                 sum.value += amount;
                 sum.window.get_or_insert(*window);
@@ -193,7 +195,8 @@ impl Total {
         mut is_gone: impl FnMut(&WindowSum) -> bool,
     ) -> usize {
         let Total { shares, sums, .. } = self;
-        let (window_count, share_count) = (sums.len(), shares.len());
+        let window_count = sums.len();
+        let share_count = shares.len();
         sums.retain(|sum| !is_gone(sum));
         if sums.len() < window_count {
             let stays = |it: &Share| sums.binary_search_by_key(&it.window, |t| t.window).is_ok();

@@ -31,7 +31,8 @@ pub(crate) struct MessageStamp {
 
 impl MessageStamp {
     pub(crate) fn read(it: &mut Reader<'_>) -> Result<Self, Error> {
-        let (generation, number) = (it.varint()?, it.varint()?);
+        let generation = it.varint()?;
+        let number = it.varint()?;
         Ok(MessageStamp { generation, number, sent_us: it.varint()?.min(MAX_US) })
     }
 
@@ -84,11 +85,13 @@ impl AgeLine {
     }
 
     fn read(it: &mut Reader<'_>) -> Result<Self, Error> {
-        let (short, now_us) = (it.u64()?, it.varint()?.min(MAX_US));
+        let short = it.u64()?;
+        let now_us = it.varint()?.min(MAX_US);
         let clock = Reading { now_us, lag_ms: read_ms(it)?, steady_ms: read_ms(it)? };
         let mut line = AgeLine { short, clock, omitted: None, gone: Vec::new() };
         if it.byte()? > 0 {
-            let (origin, stamp) = (it.u64()?, MessageStamp::read(it)?);
+            let origin = it.u64()?;
+            let stamp = MessageStamp::read(it)?;
             line.omitted = Some(OmittedMessages { origin, stamp, version: it.version()? });
             line.gone.extend(it.slice()?.iter().take(MAX_ID_BYTES));
         }
@@ -133,7 +136,8 @@ impl Ages {
     }
 
     pub(super) fn read(mut it: Reader<'_>) -> Result<Self, Error> {
-        let (uptime_ms, acquaintance_ms) = (read_ms(&mut it)?.checked_sub(1), read_ms(&mut it)?);
+        let uptime_ms = read_ms(&mut it)?.checked_sub(1);
+        let acquaintance_ms = read_ms(&mut it)?;
         let mut lines = Vec::new();
         while !it.is_empty() {
             lines.push(AgeLine::read(&mut it)?);

@@ -33,7 +33,8 @@ impl CallSection {
     pub(super) const LEN: usize = 14;
 
     pub(super) fn read(mut body: Reader<'_>) -> Option<Self> {
-        let (role, token) = (body.byte().ok()?, body.u64().ok()?);
+        let role = body.byte().ok()?;
+        let token = body.u64().ok()?;
         Some(match role {
             0 => {
                 // Earlier releases allow several datagrams here, but accept one.

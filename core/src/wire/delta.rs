@@ -79,7 +79,8 @@ impl<'a> Fragment<'a> {
 
     fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
         let version = reader.version()?;
-        let (total, offset) = (reader.varint()?, reader.varint()?);
+        let total = reader.varint()?;
+        let offset = reader.varint()?;
         let bytes = reader.slice()?;
         let end = offset.checked_add(bytes.len() as u64);
         if bytes.is_empty() || end.is_none_or(|end| end > total) {

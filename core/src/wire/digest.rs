@@ -110,7 +110,8 @@ impl DigestCodec {
     }
 
     fn read(&mut self, reader: &mut Reader<'_>) -> Result<DigestLine, Error> {
-        let (gap, generation) = (reader.varint()?, reader.generation()?);
+        let gap = reader.varint()?;
+        let generation = reader.generation()?;
         // Saturating is safe: `Digest::decode` refuses the result as out of range.
         self.steps = self.steps.saturating_add(gap);
         self.generation ^= generation;
@@ -134,7 +135,8 @@ impl<'a> Digest<'a> {
         let mut reader = Reader::new(body);
         let range = Range::read(&mut reader)?;
         let digest = Digest { range, lines: reader };
-        let (mut codec, mut is_first) = (DigestCodec::start(range), true);
+        let mut codec = DigestCodec::start(range);
+        let mut is_first = true;
         while !reader.is_empty() {
             let last = codec.steps;
             codec.read(&mut reader)?;

@@ -26,7 +26,8 @@ impl<'a> Entries<'a> {
     pub(crate) fn check(&self, from: u64, to: u64) -> Result<bool, Error> {
         let mut reader = self.reader;
         let mut last = from;
-        let (mut compactions, mut has_left) = (0, false);
+        let mut compactions = 0;
+        let mut has_left = false;
         while !reader.is_empty() {
             // Nearly all entries are short `Set`s, which need no further checks.
             if let Some(set) = Entry::short_set(reader.rest())
@@ -75,7 +76,8 @@ impl<'a> Entries<'a> {
     /// version. Returns `None` and changes nothing if no entry would remain.
     #[inline]
     pub(crate) fn split_first(&mut self, len: usize) -> Option<(Self, u64)> {
-        let (all, most) = (self.bytes(), self.byte_len().checked_sub(len)?);
+        let all = self.bytes();
+        let most = self.byte_len().checked_sub(len)?;
         let mut rest = *self;
         let last = loop {
             let entry = rest.next()?;

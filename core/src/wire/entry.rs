@@ -241,7 +241,8 @@ impl<'a> Ops<'a> {
     /// Checks that there are at least two changes, with keys in strictly ascending order.
     fn decode(body: Reader<'a>) -> Result<Self, Error> {
         let mut reader = body;
-        let (mut count, mut previous): (usize, &[u8]) = (0, &[]);
+        let mut count: usize = 0;
+        let mut previous: &[u8] = &[];
         while !reader.is_empty() {
             let op = Op::read(&mut reader)?;
             // This also refuses an empty first key, because `previous` starts out empty.
@@ -259,7 +260,8 @@ impl<'a> Ops<'a> {
 
     /// Returns the byte offset of each op within `entry`, the encoded batch that contains them.
     pub(crate) fn offsets_in(self, entry: &[u8]) -> impl Iterator<Item = u32> + use<'a> {
-        let (mut ops, len) = (self, entry.len());
+        let mut ops = self;
+        let len = entry.len();
         core::iter::from_fn(move || {
             let offset = len - ops.rest.rest().len();
             ops.next().map(|_| offset as u32)

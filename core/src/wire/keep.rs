@@ -74,7 +74,8 @@ impl<'a> KeepList<'a> {
 
     /// The versions that the sender still holds, in ascending order.
     pub fn versions(&self) -> impl Iterator<Item = u64> + use<'a> {
-        let (mut gaps, mut version) = (self.gaps, self.catch_up.checked_to);
+        let mut gaps = self.gaps;
+        let mut version = self.catch_up.checked_to;
         core::iter::from_fn(move || {
             version += gaps.version().ok()?;
             Some(version)
@@ -100,7 +101,8 @@ pub(crate) fn list(
     space: usize,
 ) -> Option<(Vec<u8>, u64)> {
     let gaps_space = space.checked_sub(encoded(catch_up, catch_up.check_until, &[]).len())?;
-    let (mut gaps, mut last) = (Vec::new(), catch_up.checked_to);
+    let mut gaps = Vec::new();
+    let mut last = catch_up.checked_to;
     for version in versions.take_while(|version| *version <= catch_up.check_until) {
         let before = gaps.len();
         varint::put(&mut gaps, version - last);

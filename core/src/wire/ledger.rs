@@ -43,7 +43,8 @@ impl Span {
     /// Decodes spans up to the end of `reader`, or up to the first invalid one.
     pub(crate) fn all(mut reader: Reader<'_>) -> impl Iterator<Item = Span> {
         let mut read = move || -> Result<Span, Error> {
-            let (key, writer) = (reader.u64()?, reader.u64()?);
+            let key = reader.u64()?;
+            let writer = reader.u64()?;
             let from = reader.version()?;
             Ok(Span { key, writer, from, to: from + reader.version()? })
         };
@@ -118,7 +119,8 @@ impl LedgerObjection {
     /// Decodes the section `objections`, up to the first invalid one.
     pub(super) fn all(mut body: Reader<'_>) -> impl Iterator<Item = LedgerObjection> {
         core::iter::from_fn(move || {
-            let (key, version) = (body.u64().ok()?, body.version().ok()?);
+            let key = body.u64().ok()?;
+            let version = body.version().ok()?;
             let from = version.checked_sub(body.version().ok()?)?;
             Some(LedgerObjection { key, version, span: (from, version + body.version().ok()?) })
         })

@@ -66,7 +66,8 @@ impl Line for CatchUpLine {
 impl Line for FragmentLine {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
         let short = reader.u64()?;
-        let (version, len) = (reader.version()?, reader.varint()?);
+        let version = reader.version()?;
+        let len = reader.varint()?;
         if version == 0 || len == 0 {
             return Err(Error::Malformed("a fragment line has version 0 or length 0"));
         }
@@ -162,7 +163,8 @@ impl Acked {
 
     pub(crate) fn decode(body: &[u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
-        let (generation, version) = (reader.generation()?, reader.version()?);
+        let generation = reader.generation()?;
+        let version = reader.version()?;
         let mut acked = Acked { generation, version, checksum: reader.u32()?, horizon: version };
         if !reader.is_empty() {
             acked.horizon = reader.version()?;

@@ -69,9 +69,11 @@ pub enum Objection {
 impl Question {
     /// Reads the section, and compares the fingerprint of the sender's state with `own`.
     pub(super) fn read(mut body: Reader<'_>, own: Option<Cell>) -> Result<Self, Error> {
-        let (number, flags) = (body.varint()?, body.byte()?);
+        let number = body.varint()?;
+        let flags = body.byte()?;
         let cell = Cell::read(&mut body)?;
-        let (wants_round, wants_store) = (flags & WANTS_ROUND > 0, flags & WANTS_STORE > 0);
+        let wants_round = flags & WANTS_ROUND > 0;
+        let wants_store = flags & WANTS_STORE > 0;
         let members = read_members(body, Reader::u64)?;
         Ok(Question { number, wants_round, wants_store, members, is_same: own == Some(cell) })
     }
@@ -86,17 +88,20 @@ impl Question {
 
 impl Receipt {
     pub(super) fn read(mut reader: Reader<'_>) -> Result<Receipt, Error> {
-        let (number, flags) = (reader.varint()?, reader.byte()?);
+        let number = reader.varint()?;
+        let flags = reader.byte()?;
         let members = read_members(reader, |reader| {
             let member = reader.u64()?;
-            let (verdict, subject) = (reader.byte()?, reader.u64()?);
+            let verdict = reader.byte()?;
+            let subject = reader.u64()?;
             match verdict {
                 0 => Ok((member, None)),
                 2 => Ok((member, Some(Objection::CannotStore))),
                 _ => Ok((member, Some(Objection::Refuses(subject)))),
             }
         })?;
-        let (is_same, cannot_store) = (flags & IS_SAME > 0, flags & CANNOT_STORE > 0);
+        let is_same = flags & IS_SAME > 0;
+        let cannot_store = flags & CANNOT_STORE > 0;
         Ok(Receipt { number, is_same, cannot_store, members })
     }
 

@@ -87,7 +87,8 @@ impl<'a> SharedValue<'a> {
     pub(crate) fn read(bytes: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let has_value = reader.byte().ok()?;
-        let (end_ms, writer) = (reader.varint().ok()?, reader.id().ok()?);
+        let end_ms = reader.varint().ok()?;
+        let writer = reader.id().ok()?;
         let value = match (has_value, reader.rest()) {
             (0, []) => None,
             (1, value) => Some(value),
@@ -98,7 +99,8 @@ impl<'a> SharedValue<'a> {
 
     /// Appends the entry that writes this value to `key`, and returns its version.
     pub(crate) fn put(&self, out: &mut Vec<u8>, key: &[u8], stamp: Stamp) -> u64 {
-        let (writer, value) = (self.writer, self.value.unwrap_or_default());
+        let writer = self.writer;
+        let value = self.value.unwrap_or_default();
         let len = 1 + varint::len(self.end_ms) + varint::prefixed_len(writer.len()) + value.len();
         let start = out.len();
         out.reserve(MAX_HEAD_LEN + len);

@@ -175,7 +175,8 @@ mod tests {
             let byte = |_| [0, 0x80, rng.u8(..), rng.u8(0x80..), rng.u8(0x80..)][rng.usize(..5)];
             let bytes: [u8; 10] = core::array::from_fn(byte);
             let len = bytes.iter().position(|byte| *byte < 0x80).map_or(10, |last| last + 1);
-            let (mut padded, alone) = (Reader::new(&bytes), Reader::new(&bytes[..len]).varint());
+            let mut padded = Reader::new(&bytes);
+            let alone = Reader::new(&bytes[..len]).varint();
             assert_eq!(padded.varint(), alone, "{bytes:x?}");
             if let Ok(value) = alone {
                 let mut encoded = Vec::new();
@@ -203,7 +204,8 @@ mod tests {
     fn head_encodes_like_put() {
         for first in [0, 1, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
             for second in [0, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
-                let (mut head, mut bytes) = (Vec::from([9]), Vec::from([9]));
+                let mut head = Vec::from([9]);
+                let mut bytes = Vec::from([9]);
                 HeaderBytes::default().varint(first).byte(7).varint(second).put(&mut head);
                 put(&mut bytes, first);
                 bytes.push(7);

@@ -48,7 +48,8 @@ impl<'a> Want<'a> {
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let want = Want { lines: reader };
-        let (mut codec, mut is_first) = (WantCodec::default(), true);
+        let mut codec = WantCodec::default();
+        let mut is_first = true;
         while is_first || !reader.is_empty() {
             let last = codec.0;
             codec.read(&mut reader)?;
@@ -62,7 +63,8 @@ impl<'a> Want<'a> {
 
     /// The lines, in ascending order of their short ids.
     pub fn lines(&self) -> impl Iterator<Item = WantLine> + use<'a> {
-        let (mut reader, mut codec) = (self.lines, WantCodec::default());
+        let mut reader = self.lines;
+        let mut codec = WantCodec::default();
         // The lines were checked when the section was decoded.
         core::iter::from_fn(move || codec.read(&mut reader).ok())
     }

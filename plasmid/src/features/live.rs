@@ -113,7 +113,8 @@ impl Live {
 
     /// Returns an iterator over the differences of this view. The first one adds all entries.
     pub fn diffs(&self) -> Result<Diffs, Error> {
-        let (host, followed) = (self.host.clone(), self.read(Followed::clone)?);
+        let host = self.host.clone();
+        let followed = self.read(Followed::clone)?;
         Ok(Diffs { host, followed, is_first: true, pause: Pause::default(), has_failed: false })
     }
 

@@ -122,7 +122,8 @@ impl Messages {
         }
         self.host.check_process()?;
         // Check before reading. Otherwise a message between the read and the close would be missed.
-        let (open, lock) = (self.host.check_open(), self.host.lock());
+        let open = self.host.check_open();
+        let lock = self.host.lock();
         let mut writing = lock.begin_fresh_write()?;
         self.page = writing.host.take_messages(self.reader, PAGE_SIZE).into_iter();
         let is_idle = self.page.len() == 0;

@@ -140,7 +140,8 @@ impl Watch {
             self.cursor = Some(page.cursor);
             return open;
         }
-        (self.page, self.position) = (Some(Arc::new(page)), 0);
+        self.page = Some(Arc::new(page));
+        self.position = 0;
         Ok(())
     }
 

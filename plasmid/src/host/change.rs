@@ -58,8 +58,10 @@ impl Host {
     /// `shared_writes` is the host's number of writes to shared keys before the change.
     #[inline(never)]
     fn unlock_and_store(&self, writing: Writing<'_>, shared_writes: u64) -> Result<(), Error> {
-        let (lock, host) = (self.lock(), &*writing.host);
-        let (made, unsaved) = (persist::made(host), persist::unsaved_len(host));
+        let lock = self.lock();
+        let host = &*writing.host;
+        let made = persist::made(host);
+        let unsaved = persist::unsaved_len(host);
         let is_shared = host.shared_write_count() != shared_writes;
         lock.end_write(writing);
 

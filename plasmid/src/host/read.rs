@@ -30,7 +30,8 @@ impl Host {
         participant: impl AsRef<[u8]>,
         key: impl AsRef<[u8]>,
     ) -> Result<Option<Vec<u8>>, Error> {
-        let (id, key) = (participant.as_ref(), key.as_ref());
+        let id = participant.as_ref();
+        let key = key.as_ref();
         self.read(|host| host.participant(id)?.get(key).map(<[u8]>::to_vec))
     }
 

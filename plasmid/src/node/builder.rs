@@ -87,7 +87,8 @@ pub struct NodeBuilder {
 
 impl From<Settings> for NodeBuilder {
     fn from(settings: Settings) -> Self {
-        let (defaults, purpose) = (NodeOptions::default(), Purpose::Member);
+        let defaults = NodeOptions::default();
+        let purpose = Purpose::Member;
         NodeBuilder { defaults, settings: Ok(settings), purpose, scope: None }
     }
 }
@@ -215,7 +216,8 @@ impl NodeBuilder {
         let host = Options { config, ..Options::default() };
         let values =
             settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
-        let (mut config, state) = (values.config(), values.state().or(state));
+        let mut config = values.config();
+        let state = values.state().or(state);
         let keep_messages = values.keep_messages()?;
         let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
         check_failure_timeout(failure_timeout)?;
@@ -235,7 +237,8 @@ impl NodeBuilder {
             // keys that members store but no longer gossip.
             config.remembered = usize::MAX;
         }
-        let (id, listen) = (Some(visitor_id()?), Some(String::new()));
+        let id = Some(visitor_id()?);
+        let listen = Some(String::new());
         let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
         Ok((options, LaterOptions { place, ..LaterOptions::default() }))
     }
@@ -247,7 +250,8 @@ impl NodeBuilder {
     /// Same as [`Node::start`]. [`Error::Option`] for an invalid option or variable.
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
-        let (purpose, scope) = (self.purpose, self.scope.clone());
+        let purpose = self.purpose;
+        let scope = self.scope.clone();
         let (options, LaterOptions { data_dir, failure_timeout, keep_messages, mut place }) =
             self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;

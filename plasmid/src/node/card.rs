@@ -197,16 +197,20 @@ mod tests {
             crowd: None,
         };
         let mut card = Card { addresses: addresses.to_vec(), liveness, ..Card::default() };
-        (card.accepts_pushes, card.is_stopped) = (true, true);
-        (card.limits, card.borrowed_port) = (vec![("value_bytes".to_owned(), 100)], Some(7527));
+        card.accepts_pushes = true;
+        card.is_stopped = true;
+        card.limits = vec![("value_bytes".to_owned(), 100)];
+        card.borrowed_port = Some(7527);
         let zone = Some("eu-1a".into());
         card.place = Place { zone, is_preferred: true, is_open: true, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
-            (card.phase, card.is_impaired) = (phase, phase.is_settled());
+            card.phase = phase;
+            card.is_impaired = phase.is_settled();
             assert_eq!(Card::parse(&card.encode()), card);
         }
         for mapped in [Mapped::Nothing, Mapped::Failed, Mapped::ring(7)] {
-            (card.mapped, card.named_ports) = (Some(mapped), BTreeSet::from_iter([7527, 7530]));
+            card.mapped = Some(mapped);
+            card.named_ports = BTreeSet::from_iter([7527, 7530]);
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

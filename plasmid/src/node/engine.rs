@@ -207,7 +207,8 @@ impl Engine {
     pub(crate) fn new(host: Host, setup: Setup, now: Now) -> Result<Self, Error> {
         let Setup { purpose, port, mut rng, .. } = setup;
         let host = host.without_pulls();
-        let (is_member, is_courier) = (purpose == Purpose::Member, purpose == Purpose::Delivery);
+        let is_member = purpose == Purpose::Member;
+        let is_courier = purpose == Purpose::Delivery;
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
         let identity = Identity::new(&host, setup.generated_id, rng.fork())?;
@@ -403,7 +404,8 @@ impl Engine {
     }
 
     pub(crate) fn stats(&self) -> Counts {
-        let (mut network, ring) = (self.links.stats(), self.siblings.counts());
+        let mut network = self.links.stats();
+        let ring = self.siblings.counts();
         network.bytes_in += ring.bytes_in;
         network.bytes_out += ring.bytes_out;
         let behind = self.freshness.behind(self.membership.roster(), self.now);
@@ -557,7 +559,8 @@ impl Engine {
     }
 
     fn execute(&mut self, command: Command) -> Result<(), Error> {
-        let (now, cx) = (self.now, context!(self));
+        let now = self.now;
+        let cx = context!(self);
         match command {
             Command::Act(action) => self.actions.push_back(action),
             Command::Ping(id) => self.links.ping(id, now),
@@ -686,7 +689,8 @@ impl Engine {
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
     fn watch_peers(&mut self) {
-        let (links, roster) = (&self.links, self.membership.roster());
+        let links = &self.links;
+        let roster = self.membership.roster();
         let interests = self.layout.interests(links).chain(self.liveness.interests(roster));
         self.commands.extend(self.health.poll(interests, self.rounds.can_lend(), links, self.now));
         self.liveness.poll(context!(self));
@@ -708,7 +712,8 @@ impl Engine {
 
     /// Reads the cards, lets liveness judge the members, and publishes this node's card.
     fn follow_members(&mut self) -> Result<(), Error> {
-        let (now, is_judging) = (self.now, self.liveness.judge_at() <= self.now);
+        let now = self.now;
+        let is_judging = self.liveness.judge_at() <= self.now;
         let mut is_news = self.membership.scan(is_judging, now)?;
         if !is_news && !is_judging {
             return Ok(());
@@ -753,7 +758,8 @@ impl Engine {
         if self.problems.notice_excess(&self.host, self.now)? && self.health.on_excess(self.now) {
             self.membership.scan_now();
         }
-        let (routes, roster) = (self.layout.routes(), self.membership.roster());
+        let routes = self.layout.routes();
+        let roster = self.membership.roster();
         self.health.on_tick(routes.is_relaying(), roster, &self.links, self.now);
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);

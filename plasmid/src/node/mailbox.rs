@@ -70,7 +70,8 @@ impl Mailbox {
         if !seeds.is_empty() {
             let mut state = self.state();
             state.joined.extend(seeds.iter().map(ToString::to_string));
-            let (joined, has_told_ready) = (state.joined.len(), state.has_told_ready);
+            let joined = state.joined.len();
+            let has_told_ready = state.has_told_ready;
             let join = Join { seeds, joined, has_told_ready };
             self.send(state, Request::Join(join));
         }
@@ -119,7 +120,8 @@ impl Mailbox {
     /// Records that the node's thread ends, with the errors of closing the files and of leaving.
     pub(crate) fn end(&self, cause: Error, errors: (Option<Error>, Option<Error>)) {
         let mut state = self.state();
-        (state.end, state.errors) = (Some(cause), errors);
+        state.end = Some(cause);
+        state.errors = errors;
         drop(state);
         self.notify();
     }

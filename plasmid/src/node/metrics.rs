@@ -211,14 +211,16 @@ impl Node {
     /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
     /// `bytes_in`. These are the `stats()` of the other languages. Later versions can add names.
     pub fn counters(&self) -> Vec<(&'static str, u64)> {
-        let (sample, series) = (self.sample(), METRICS.iter().flat_map(|metric| metric.series));
+        let sample = self.sample();
+        let series = METRICS.iter().flat_map(|metric| metric.series);
         series.map(|Series { name, read, .. }| (*name, read(&sample))).collect()
     }
 
     /// Returns the [`counters`](Node::counters) in the text format of Prometheus. Serve it with the
     /// content type `text/plain; version=0.0.4`.
     pub fn metrics(&self) -> String {
-        let (sample, mut text) = (self.sample(), String::new());
+        let sample = self.sample();
+        let mut text = String::new();
         // Writing to a string cannot fail.
         for Metric { name, help, series } in METRICS {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };

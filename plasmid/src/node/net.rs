@@ -131,7 +131,8 @@ impl Driver {
     ///
     /// Fails if the host is closed or has panicked.
     fn run(mut self) -> Result<Ending, Error> {
-        let (mut events, mut buffer) = (Events::with_capacity(MAX_READY), vec![0; BUFFER_BYTES]);
+        let mut events = Events::with_capacity(MAX_READY);
+        let mut buffer = vec![0; BUFFER_BYTES];
         loop {
             let has_writes = self.expect_writes()?;
             let has_work = self.expect_siblings()? || has_writes || self.is_busy();
@@ -152,7 +153,8 @@ impl Driver {
     /// Asks for a wakeup at the next local write, if the engine needs one. Returns whether there
     /// are already writes that the engine has not seen.
     fn expect_writes(&self) -> Result<bool, Error> {
-        let (Some(known), lock) = (self.engine.awaited_write(), self.host.lock()) else {
+        let lock = self.host.lock();
+        let Some(known) = self.engine.awaited_write() else {
             return Ok(false);
         };
         lock.read(|host| {
@@ -368,7 +370,10 @@ impl Driver {
                     }
                 }
                 // After a failure, retry at the next wakeup. Retrying at once could spin.
-                other => (self.must_retry_accept, self.has_backlog) = (other.is_err(), false),
+                other => {
+                    self.must_retry_accept = other.is_err();
+                    self.has_backlog = false;
+                }
             }
         }
         Ok(())
@@ -377,7 +382,8 @@ impl Driver {
 
 /// The node's thread: runs the driver, closes the host, and tells the mailbox how that has ended.
 pub(crate) fn run(driver: Driver) {
-    let (host, mailbox) = (driver.host.clone(), driver.mailbox.clone());
+    let host = driver.host.clone();
+    let mailbox = driver.mailbox.clone();
     let run = || driver.run().map(|ending| finish(ending, &host, &mailbox));
     match catch_unwind(AssertUnwindSafe(run)).unwrap_or(Err(Error::Panicked)) {
         Ok(errors) => mailbox.end(Error::Closed, errors),

@@ -67,7 +67,8 @@ const MIN_EVICT_AFTER: Duration = Duration::from_secs(5);
 pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
     let given = config.evict_after.filter(|time| !time.is_zero() && *time < MIN_EVICT_AFTER)?;
     config.evict_after = Some(MIN_EVICT_AFTER);
-    let (given, least) = (given.as_millis(), MIN_EVICT_AFTER.as_millis());
+    let given = given.as_millis();
+    let least = MIN_EVICT_AFTER.as_millis();
     Some(format!("evict_after_ms is {given}, but a node needs at least {least}, and uses that"))
 }
 
@@ -105,7 +106,8 @@ pub(crate) const MAX_FAILURE_TIMEOUT: Duration = Duration::from_secs(600);
 pub(super) fn check_failure_timeout(time: Option<Duration>) -> Result<(), InvalidOption> {
     match time {
         Some(time) if !(MIN_FAILURE_TIMEOUT..=MAX_FAILURE_TIMEOUT).contains(&time) => {
-            let (ms, least) = (time.as_millis(), MIN_FAILURE_TIMEOUT.as_millis());
+            let ms = time.as_millis();
+            let least = MIN_FAILURE_TIMEOUT.as_millis();
             let most = MAX_FAILURE_TIMEOUT.as_millis();
             Err(InvalidOption(format!(
                 "failure_timeout_ms is {ms}, but must be from {least} (2 s) to {most} (10 minutes)"

@@ -55,7 +55,8 @@ impl Node {
             self.host.read(|host| (text(host.id()), text(&host.config().cluster)))?;
         let addresses = |all: &[SocketAddr]| list(all.iter().map(|at| text(at.to_string())));
         let members = self.members()?.into_iter().map(|member| {
-            let (id, state) = (text(&member.id), text(member.state.name()));
+            let id = text(&member.id);
+            let state = text(member.state.name());
             let place = self.place(&member.id).unwrap_or_default();
             let [machine, zone] =
                 [place.machine(), place.zone].map(|it| it.map_or("null".into(), text));
@@ -64,7 +65,8 @@ impl Node {
             object(fields.into_iter().chain([("machine", machine), ("zone", zone)]))
         });
         let events = self.events(0, Duration::ZERO).into_iter().map(|event| {
-            let (number, at_ms) = (event.number.to_string(), event.at.as_millis().to_string());
+            let number = event.number.to_string();
+            let at_ms = event.at.as_millis().to_string();
             object([("number", number), ("at_ms", at_ms), ("text", text(event.text))])
         });
         let counters = self.counters().into_iter().map(|(name, count)| (name, count.to_string()));

@@ -112,7 +112,8 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
 
     /// Returns `None` if other writers have overtaken this one. No reader then sees the record.
     fn try_append(&self, message: &[u8], subject: Option<u64>) -> Option<bool> {
-        let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
+        let newest = &self.memory[NEWEST];
+        let len = message.len() as u64;
         let len = if subject.is_some() { len | HAS_SUBJECT } else { len };
         let words = words_of(len);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
@@ -191,7 +192,8 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
             return None;
         }
         let mut at = end;
-        let (mut batch, mut left) = (Batch::default(), self.capacity());
+        let mut batch = Batch::default();
+        let mut left = self.capacity();
         let reserved = self.memory[RESERVED].load(Relaxed);
         batch.bytes.reserve(8 * reserved.wrapping_sub(seen).min(left) as usize);
         while at != seen
@@ -212,7 +214,8 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         *left = left.checked_sub(words_of(len))?;
         let is_replaced = len >= HAS_SUBJECT && !batch.subjects.insert(words.next()? ^ writer);
         let is_wanted = writer != self.writer && !is_replaced;
-        let (start, len) = (batch.bytes.len(), usize::try_from(len % HAS_SUBJECT).ok()?);
+        let start = batch.bytes.len();
+        let len = usize::try_from(len % HAS_SUBJECT).ok()?;
         if is_wanted {
             batch.bytes.resize(start + len.next_multiple_of(8), 0);
             let targets = batch.bytes[start..].as_chunks_mut().0.iter_mut();

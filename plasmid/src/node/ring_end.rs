@@ -64,7 +64,8 @@ pub(crate) struct Pushed {
 impl RingEnd {
     /// Skips the existing changes of the host and of the ring. `writer` marks this node's records.
     pub(crate) fn new(host: &mut Host, memory: Memory, writer: u64) -> Self {
-        let (ring, fanout) = (Ring::new(memory, writer), Fanout::new(host));
+        let ring = Ring::new(memory, writer);
+        let fanout = Fanout::new(host);
         let writer = Writer { fanout, skipped: BTreeSet::new(), pushed: Pushed::default() };
         RingEnd { ring, reader: Mutex::default(), writer: writer.into() }
     }
@@ -122,7 +123,8 @@ impl SiblingRing for RingEnd {
     fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell> {
         let Writer { fanout, skipped, pushed } = &mut *locked(&self.writer);
         let wants = |it: Source| it.host != Fanout::PEER && !skipped.contains(&it.host);
-        let (before, mut is_urgent) = (pushed.bytes, false);
+        let before = pushed.bytes;
+        let mut is_urgent = false;
         while let subject = fanout.choose_subject(host)
             && let Some(push) = fanout.next(host, wants)
         {
@@ -182,15 +184,18 @@ fn apply<'a>(
     pushes: impl Iterator<Item = &'a [u8]>,
     pulled: &mut Pulled,
 ) -> Result<Vec<&'a [u8]>, Error> {
-    let (mut pushes, mut failed) = (pushes.peekable(), Vec::new());
+    let mut pushes = pushes.peekable();
+    let mut failed = Vec::new();
     while pushes.peek().is_some() {
         lock.write(|host| {
-            let (mut terms, mut len) = (Fanout::terms(host), 0);
+            let mut terms = Fanout::terms(host);
+            let mut len = 0;
             while len < BYTES_PER_LOCK
                 && let Some(push) = pushes.next()
             {
                 len += push.len();
-                let (plain, before) = (terms.unpack(push), host.shared_change_count());
+                let plain = terms.unpack(push);
+                let before = host.shared_change_count();
                 let plain = plain.unwrap_or_default();
                 let message = terms.decode(&plain);
                 if !message.as_ref().is_ok_and(|message| Fanout::apply(host, message)) {

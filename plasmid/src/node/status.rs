@@ -88,7 +88,8 @@ impl ProblemTexts {
 impl Status {
     /// Says why the node has not found its cluster.
     pub(crate) fn explain(&self) -> String {
-        let (problems, waits_for) = (self.problems.certain(), &self.progress.waits_for);
+        let problems = self.problems.certain();
+        let waits_for = &self.progress.waits_for;
         let is_alone = !self.progress.has_met_peer;
         let neighbours = self.problems.neighbours.iter();
         let nobody = neighbours.fold(NOBODY.to_owned(), |all, more| all + "; " + more);

@@ -20,8 +20,10 @@ impl Node {
     /// [`Error::Address`] if the item is invalid.
     #[doc(hidden)]
     pub fn look_up_seed(item: &str) -> Result<(Vec<SocketAddr>, Vec<String>), Error> {
-        let (mut addresses, mut problems) = (Vec::new(), Vec::new());
-        let (mut pending, mut seen) = (SeedParser::new(true).items(&[item])?, Vec::new());
+        let mut addresses = Vec::new();
+        let mut problems = Vec::new();
+        let mut pending = SeedParser::new(true).items(&[item])?;
+        let mut seen = Vec::new();
         while let Some(seed) = pending.pop() {
             if let Seed::Address(address) = seed {
                 addresses.push(address);

@@ -122,7 +122,8 @@ impl Settings {
     /// [`Error::Option`] if an option of nodes is set. Otherwise the same as [`Host::open`].
     pub fn create_host(&self, id: impl AsRef<[u8]>) -> Result<Host, Error> {
         let values = self.host_values()?;
-        let (process, kept) = (values.host.process()?, values.keep_messages()?);
+        let process = values.host.process()?;
+        let kept = values.keep_messages()?;
         let host = match values.state() {
             Some(state) => Host::open(id, values.config(), state.with_process(process))?,
             None => plasmid_core::Host::new(id.as_ref(), process, values.config())?.into(),

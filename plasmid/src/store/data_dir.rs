@@ -302,7 +302,8 @@ impl DataDir {
     /// After a failed sync, nobody knows what the file contains.
     fn check_sync(&self, result: io::Result<()>) -> Result<(), Error> {
         let Err(error) = result else { return Ok(()) };
-        let (error, mut saving) = (self.place.error("sync", &error), self.saving());
+        let error = self.place.error("sync", &error);
+        let mut saving = self.saving();
         saving.give_up();
         saving.on_failure(&error);
         Err(error)

@@ -331,7 +331,8 @@ fn explain_missing_directory(
 
 impl Disk for FileDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        let (mut bytes, mut found) = (Vec::new(), None);
+        let mut bytes = Vec::new();
+        let mut found = None;
         match self.fs.open(&self.path, Access::Read) {
             Ok(file) => {
                 bytes.try_reserve_exact(usize::try_from(file.stat()?.len).unwrap_or(usize::MAX))?;
@@ -391,7 +392,8 @@ impl Disk for FileDisk {
         self.current = None;
         self.fs.rename_patiently(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
         let (file, sample) = self.new.take().unzip();
-        (self.current, self.sample) = (file, sample.unwrap_or_default());
+        self.current = file;
+        self.sample = sample.unwrap_or_default();
         Ok(())
     }
 

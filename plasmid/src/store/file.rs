@@ -132,10 +132,12 @@ impl File {
         nonce: u64,
         payloads: impl Iterator<Item = Vec<u8>>,
     ) -> Result<(), Error> {
-        let (tail, was_trusted) = (self.tail, std::mem::replace(&mut self.is_trusted, false));
+        let tail = self.tail;
+        let was_trusted = std::mem::replace(&mut self.is_trusted, false);
         if let Err(error) = self.write_new_file(nonce, payloads) {
             self.disk.discard();
-            (self.tail, self.is_trusted) = (tail, was_trusted && self.disk.resume());
+            self.tail = tail;
+            self.is_trusted = was_trusted && self.disk.resume();
             return Err(error);
         }
         // After an error from here on, a crash can leave either file. So neither takes changes.
@@ -322,7 +324,8 @@ pub(crate) fn format_of(bytes: &[u8]) -> u32 {
 pub(crate) fn intact_payloads(bytes: &[u8]) -> Vec<&[u8]> {
     let Some((header, _)) = bytes.split_first_chunk::<HEADER_LEN>() else { return Vec::new() };
     let search = |header: u32| {
-        let (mut payloads, mut at) = (Vec::new(), HEADER_LEN);
+        let mut payloads = Vec::new();
+        let mut at = HEADER_LEN;
         // The number of bytes that may be checked in vain, so that the search takes linear time.
         let mut allowance = bytes.len().saturating_mul(MAX_OVERLAP);
         while at < bytes.len() && allowance > 0 {
@@ -331,7 +334,8 @@ pub(crate) fn intact_payloads(bytes: &[u8]) -> Vec<&[u8]> {
                 at += FRAME_HEADER_LEN + frame.payload.len();
             } else {
                 let claimed = Frame::parts(bytes, at).map_or(0, |(_, payload)| payload.len());
-                (allowance, at) = (allowance.saturating_sub(claimed), at + 1);
+                allowance = allowance.saturating_sub(claimed);
+                at += 1;
             }
         }
         payloads
@@ -410,7 +414,8 @@ mod tests {
     /// Builds a frame to append to the file `bytes`. Its header declares a payload of `len` bytes.
     fn frame(bytes: &[u8], previous: u32, len: usize, payload: &[u8]) -> Vec<u8> {
         let header = read_le(&bytes[..HEADER_LEN], HEADER_LEN - 4) as u32;
-        let (at, synced) = (bytes.len() as u64, 0_u64);
+        let at = bytes.len() as u64;
+        let synced = 0_u64;
         let mut frame = [&FRAME_MAGIC[..], &(len as u32).to_le_bytes(), &at.to_le_bytes()].concat();
         frame.extend_from_slice(&synced.to_le_bytes());
         frame.extend_from_slice(&previous.to_le_bytes());

@@ -84,7 +84,8 @@ fn snapshot(bytes: &[u8]) -> Result<Inspection, FileError> {
 
 fn keys(bytes: &[u8]) -> Result<Inspection, FileError> {
     let failed = |error| FileError::io("read", &error);
-    let (mut frames, mut host) = (Frames::new(bytes).map_err(failed)??, empty_host()?);
+    let mut frames = Frames::new(bytes).map_err(failed)??;
+    let mut host = empty_host()?;
     let mut invalid = None;
     let read = frames.read(|records| {
         invalid = invalid.or(persist::salvage_shared(&mut host, records).err());

@@ -81,7 +81,8 @@ impl<R: Read> Frames<R> {
     pub(super) fn read(&mut self, mut take: impl FnMut(&[u8]) -> bool) -> io::Result<usize> {
         let mut empty_frames = 0;
         while let Some(&head) = self.peek(HEAD_LEN)?.and_then(<[u8]>::first_chunk::<HEAD_LEN>) {
-            let (len, at) = ([head[0], head[1], head[2], head[3]], self.at);
+            let len = [head[0], head[1], head[2], head[3]];
+            let at = self.at;
             let is_head = checksum(&len) == head[4..8];
             let len = (u32::from_le_bytes(len) as usize).saturating_add(HEAD_LEN);
             let is_whole = self.damaged_at.is_none();
@@ -95,7 +96,10 @@ impl<R: Read> Frames<R> {
                     self.at += len;
                 }
                 None if is_head && is_whole => break,
-                _ => (self.damaged_at, self.at) = (self.damaged_at.or(Some(at)), at + 1),
+                _ => {
+                    self.damaged_at = self.damaged_at.or(Some(at));
+                    self.at = at + 1;
+                }
             }
         }
         if empty_frames == 1 {
@@ -133,7 +137,8 @@ mod tests {
     }
 
     fn read(bytes: &[u8]) -> Result<Contents, FileError> {
-        let (mut frames, mut records) = (Frames::new(bytes).expect("memory")?, Vec::new());
+        let mut frames = Frames::new(bytes).expect("memory")?;
+        let mut records = Vec::new();
         let read = frames.read(|one| {
             records.push(&*one.to_vec().leak());
             true

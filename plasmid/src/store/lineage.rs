@@ -37,7 +37,8 @@ impl FileSample {
             && start != [0; SAMPLE_LEN]
         {
             let first = if at == 0 { start } else { self.parts[0] };
-            (self.parts, self.at) = ([first, start], at);
+            self.parts = [first, start];
+            self.at = at;
         }
     }
 

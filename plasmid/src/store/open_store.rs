@@ -76,7 +76,8 @@ impl Store {
         state: DurableState,
     ) -> Result<(Lock, Store), Error> {
         InvalidOption::check_has_files()?;
-        let (durability, keeps_id) = (state.durability, state.keeps_id);
+        let durability = state.durability;
+        let keeps_id = state.keeps_id;
         let path = match &state.location {
             Location::Path(path) => Some(path.clone()),
             Location::Disk(_) => None,
@@ -283,7 +284,8 @@ impl Store {
     }
 
     fn replace(&mut self, host: &Lock) -> Result<(), Error> {
-        let (nonce, is_relaxed) = (self.nonce, self.durability == Durability::Relaxed);
+        let nonce = self.nonce;
+        let is_relaxed = self.durability == Durability::Relaxed;
         let file = self.any_file()?;
         let mut covered = None;
         let (checkpoint, expected) = host.write(|host| {
@@ -301,7 +303,8 @@ impl Store {
         replaced?;
         self.surplus = file.len().saturating_sub(expected);
         self.copies = StoredCopies::new(&checkpoint);
-        (self.unwritten_copies, self.postponed) = (Vec::new(), None);
+        self.unwritten_copies = Vec::new();
+        self.postponed = None;
         Ok(())
     }
 

@@ -112,7 +112,8 @@ impl Note {
     /// Writes the note with the present time. It needs no sync: a note that a power cut brings
     /// back fails [`may_continue`](Note::may_continue).
     pub(super) fn write(&self, fs: &dyn FileSystem, file: &dyn OpenFile) -> io::Result<()> {
-        let (now_ms, [a, b, c]) = (fs.now().as_millis() as u64, self.last_write);
+        let now_ms = fs.now().as_millis() as u64;
+        let [a, b, c] = self.last_write;
         let words = [self.slot, now_ms, self.origin << 1 | u64::from(self.is_closed), a, b, c];
         let written = file.write_at(0, words.map(u64::to_le_bytes).as_flattened());
         // The former note must not stay: it names an earlier write, which a backup can have too.

@@ -102,11 +102,13 @@ impl FakeDisk {
 
     /// Copies all files at once, in the order of their names.
     pub(crate) fn backup(&self) -> Vec<SavedFile> {
-        let (volume, mut all) = (self.volume(), Vec::new());
+        let volume = self.volume();
+        let mut all = Vec::new();
         for (path, file) in &volume.names {
             let file = &volume.files[file];
             if file.kind == Kind::File {
-                let (path, bytes) = (path.clone(), file.contents.bytes.clone());
+                let path = path.clone();
+                let bytes = file.contents.bytes.clone();
                 all.push(SavedFile { path, bytes, modified: Some(file.modified) });
             }
         }
@@ -275,7 +277,8 @@ impl FileSystem for FakeDisk {
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         let mut volume = self.call()?;
-        let (file, target) = (volume.find(from)?, volume.find(to).ok());
+        let file = volume.find(from)?;
+        let target = volume.find(to).ok();
         let is_open = volume.handles.values().any(|handle| Some(handle.file) == target);
         if is_open && volume.manners == Manners::WindowsOnShare {
             return Err(ErrorKind::PermissionDenied.into());

@@ -82,7 +82,8 @@ impl FileSystem for RealFiles {
                 && let Ok(target) = fs::read_link(&real)
             {
                 real.pop();
-                (rest, links) = (target.join(rest), links + 1);
+                rest = target.join(rest);
+                links += 1;
             }
         }
     }

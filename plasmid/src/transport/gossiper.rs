@@ -218,7 +218,8 @@ impl Gossiper {
     fn drain(&mut self, now: Duration, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
         let Gossiper { host, core, .. } = self;
         let (has_marked, has_written) = host.lock().write(|host| {
-            let (marks, made) = ((host.learned_count(), host.is_searching()), persist::made(host));
+            let marks = (host.learned_count(), host.is_searching());
+            let made = persist::made(host);
             datagrams.extend(std::iter::from_fn(|| core.transmit(host, now)));
             ((host.learned_count(), host.is_searching()) != marks, persist::made(host) != made)
         })?;
@@ -234,8 +235,10 @@ impl Gossiper {
         if !self.host.waiters().is_any() {
             return Ok(false);
         }
-        let (ticket, waiters) = (self.host.waiters().ticket(), self.host.waiters().all());
-        let (mut count, mut members) = (0, BTreeSet::new());
+        let ticket = self.host.waiters().ticket();
+        let waiters = self.host.waiters().all();
+        let mut count = 0;
+        let mut members = BTreeSet::new();
         self.host.query(|host, receipts| {
             for goal in &waiters {
                 count = count.max(goal.confirmations(host, receipts).missing());

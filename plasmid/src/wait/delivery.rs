@@ -65,7 +65,8 @@ pub(crate) struct Arrivals {
 
 impl Arrivals {
     const fn add(&mut self, answer: &Answer) {
-        let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
+        let is_push = answer.is_for_push();
+        let is_news = answer.is_for_news();
         self.has_message = true;
         self.has_news |= is_news;
         self.has_round_message |= !is_push || answer.is_cut();
@@ -86,7 +87,8 @@ impl Delivery {
     /// Records the peer's id, and what it knows of this host's id. Later messages change neither.
     pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
         if self.peer.is_none() {
-            (self.peer, self.is_pulled) = (Some(message.sender.id.to_vec()), message.pull);
+            self.peer = Some(message.sender.id.to_vec());
+            self.is_pulled = message.pull;
         }
         self.peer_generation = message.sender.generation;
         let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
@@ -213,11 +215,12 @@ mod tests {
 
     #[test]
     fn a_round_does_not_list_the_writes_that_come_during_it() -> Result<(), Error> {
-        let (a, b) = (Host::new("a", Config::default())?, Host::new("b", Config::default())?);
+        let a = Host::new("a", Config::default())?;
+        let b = Host::new("b", Config::default())?;
         let write =
             || (0..2000).try_for_each(|key| b.shared().set(key.to_string(), [0; 999]).map(drop));
-        let (mut stream, mut exchange) =
-            (a.create_stream(Rounds::One, Mode::Pull)?, b.exchange(Rounds::One)?);
+        let mut stream = a.create_stream(Rounds::One, Mode::Pull)?;
+        let mut exchange = b.exchange(Rounds::One)?;
         let mut listed = Vec::new();
         for second in 1..=4 {
             b.change(|host| host.tick(std::time::Duration::from_secs(second)))?;

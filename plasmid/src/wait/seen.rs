@@ -265,7 +265,8 @@ impl WaitSeen {
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
-        let (goal, count @ Confirmations { needed, .. }) = (self.goal(), &self.confirmations()?);
+        let goal = self.goal();
+        let count @ Confirmations { needed, .. } = &self.confirmations()?;
         let thing = match goal.version {
             Some(version) => format!("version {version}"),
             None => "everything that this host held".to_owned(),

@@ -74,7 +74,8 @@ pub(crate) fn run_before_sigterm(work: extern "C" fn()) -> io::Result<()> {
     })?;
     PIPE.store(writer.into_raw_fd(), Ordering::SeqCst);
     WAITING_PROCESS.store(std::process::id(), Ordering::SeqCst);
-    (action.sa_sigaction, action.sa_flags) = (handler, libc::SA_RESTART | libc::SA_RESETHAND);
+    action.sa_sigaction = handler;
+    action.sa_flags = libc::SA_RESTART | libc::SA_RESETHAND;
     // SAFETY: `on_sigterm` is async-signal-safe, and Python never unloads an extension.
     unsafe { libc::sigaction(libc::SIGTERM, &raw const action, ptr::null_mut()) };
     Ok(())

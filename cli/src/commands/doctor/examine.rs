@@ -45,7 +45,8 @@ impl Examiner {
             let write = host.view().shared_write(self.key.as_ref()?)?;
             let has_expired = write.end_ms.is_some_and(|end| now_ms() >= end);
             let value = if has_expired { None } else { write.value };
-            let (version, writer) = (write.version, write.writer.to_vec());
+            let version = write.version;
+            let writer = write.writer.to_vec();
             Some(Held { version, writer, len: value.map(<[u8]>::len) })
         })?;
         let connection = Connection::open(&host, address, Mode::PushPull, self.timeout);

@@ -99,7 +99,8 @@ impl Findings {
                 self.add(State::Problem, "key", format!("{} {fault} the key {key}", quoted(id)));
             }
         }
-        let (writer, holders) = (quoted(&newest.writer), count(holders, "member"));
+        let writer = quoted(&newest.writer);
+        let holders = count(holders, "member");
         let text = match newest.len {
             Some(len) => format!("{key} has {} from {writer} at {holders}", count(len, "byte")),
             None => format!("{key} is deleted or expired at {holders}, after a write of {writer}"),

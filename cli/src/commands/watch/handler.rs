@@ -10,7 +10,8 @@ use crate::text::{base64, quoted};
 
 /// Describes the change in variables, and runs the command.
 pub(super) fn run(runner: &mut Runner<'_>, change: &Change<'_>) -> Result {
-    let (origin, mut command) = (change.origin(), runner.command());
+    let origin = change.origin();
+    let mut command = runner.command();
     let subject =
         format!("{} {}", change.name(), quoted(change.key().unwrap_or(origin.participant)));
     let shared: &[u8] = if origin.is_shared { b"1" } else { b"0" };

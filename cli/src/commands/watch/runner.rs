@@ -72,7 +72,8 @@ impl<'a> Runner<'a> {
         // The program need not read its input.
         thread::Builder::new().spawn(move || writer.write_all(&input))?;
         let mut spawn = || Child::spawn(command, reader.try_clone()?, self.limit.is_some());
-        let (start, mut child) = (Instant::now(), spawn());
+        let start = Instant::now();
+        let mut child = spawn();
         if let (Err(error), true) = (&child, self.has_existed) {
             tell(&format!("{subject} cannot start, so the changes wait for it: {error}"));
             while child.is_err() && start.elapsed() < REPLACEMENT {
@@ -84,8 +85,11 @@ impl<'a> Runner<'a> {
     }
 
     fn wait(&self, mut child: Child, subject: &str) -> std::result::Result<(), String> {
-        let (start, mut limit) = (Instant::now(), self.limit);
-        let (mut report_at, mut kill_at, mut result) = (HANG, Duration::MAX, None);
+        let start = Instant::now();
+        let mut limit = self.limit;
+        let mut report_at = HANG;
+        let mut kill_at = Duration::MAX;
+        let mut result = None;
         loop {
             result = result.or_else(|| child.try_wait());
             // A program that ends in time may leave a daemon. The time limit ends its children too.

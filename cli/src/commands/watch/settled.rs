@@ -43,7 +43,8 @@ impl Settled {
 
     /// Forgets the current keys, because the views of a new visitor will add them all again.
     pub(super) fn restart(&mut self, now: Instant) {
-        (self.current, self.burst) = (Keys::new(), Some((now, now)));
+        self.current = Keys::new();
+        self.burst = Some((now, now));
     }
 
     /// Takes in a difference: all of it, or the part about one member.
@@ -91,14 +92,17 @@ impl Settled {
     }
 
     pub(super) fn on_reported(&mut self) {
-        (self.reported, self.burst) = (self.current.clone(), None);
-        (self.failed, self.retry) = (BTreeSet::new(), None);
+        self.reported = self.current.clone();
+        self.burst = None;
+        self.failed = BTreeSet::new();
+        self.retry = None;
     }
 
     pub(super) fn on_failed(&mut self, now: Instant) {
         let pause = self.retry.map_or(RETRY.0, |(_, pause)| RETRY.1.min(2 * pause));
         self.failed = self.changed().into_iter().cloned().collect();
-        (self.burst, self.retry) = (None, Some((now, pause)));
+        self.burst = None;
+        self.retry = Some((now, pause));
     }
 }
 
@@ -110,8 +114,10 @@ mod tests {
     fn a_burst_ends_after_a_pause_or_ten_of_them_with_its_net_effect() -> Result<(), plasmid::Error>
     {
         let host = plasmid::Host::new("a", plasmid::Config::default())?;
-        let (start, second) = (Instant::now(), Duration::from_secs(1));
-        let (mut diffs, mut settled) = (host.live("")?.diffs()?, Settled::new(2 * second));
+        let start = Instant::now();
+        let second = Duration::from_secs(1);
+        let mut diffs = host.live("")?.diffs()?;
+        let mut settled = Settled::new(2 * second);
         for step in 0..=20 {
             if step % 2 == 0 { host.set("k", "on") } else { host.delete("k") }?;
             let now = start + step * second;
@@ -128,8 +134,10 @@ mod tests {
 
     #[test]
     fn a_failed_report_is_repeated_even_if_its_change_is_undone() -> Result<(), plasmid::Error> {
-        let (host, now) = (plasmid::Host::new("a", plasmid::Config::default())?, Instant::now());
-        let (mut diffs, mut settled) = (host.live("")?.diffs()?, Settled::new(Duration::ZERO));
+        let host = plasmid::Host::new("a", plasmid::Config::default())?;
+        let now = Instant::now();
+        let mut diffs = host.live("")?.diffs()?;
+        let mut settled = Settled::new(Duration::ZERO);
         host.set("k", "bad")?;
         settled.add(diffs.try_next()?.expect("a difference"), None, now);
         for seconds in [1, 2, 4, 8, 16, 32, 60, 60] {

@@ -97,7 +97,8 @@ mod tests {
     /// of compaction.
     #[test]
     fn the_checksum_depends_only_on_the_values() {
-        let (mut long, mut short) = (Log::default(), Log::default());
+        let mut long = Log::default();
+        let mut short = Log::default();
         long.track_checksum(&HASHER);
         for version in 1..=200u64 {
             append(&mut long, version, &[(&[version as u8 % 50], Some(b"v"))]);

@@ -22,7 +22,8 @@ impl Log {
     /// Returns the highest version, at most `up_to`, up to which the log can safely be compacted,
     /// and the versions of the batches that block a compaction up to `up_to`.
     pub(crate) fn compactable(&self, up_to: u64, hasher: &KeyHasher) -> (u64, BTreeSet<u64>) {
-        let (mut end, mut blocking) = (up_to, BTreeSet::new());
+        let mut end = up_to;
+        let mut blocking = BTreeSet::new();
         if !self.has_batches() {
             return (end, blocking);
         }

@@ -96,8 +96,10 @@ impl LogIndex {
         batches: &Batches,
         hasher: &KeyHasher,
     ) -> Self {
-        let (entries, len) = (Scan::new(small).count() + entries, small.len() + len);
-        let (bytes, locators) = (Vec::with_capacity(len), Vec::with_capacity(entries));
+        let entries = Scan::new(small).count() + entries;
+        let len = small.len() + len;
+        let bytes = Vec::with_capacity(len);
+        let locators = Vec::with_capacity(entries);
         // Reserve one row per entry, unless the entries are so small that the table would dominate
         // the memory use.
         let newest = HashTable::with_capacity(entries.min(len / 16));
@@ -281,13 +283,15 @@ impl LogIndex {
         let is_below = |it: &Locator| entry_at(&self.bytes, it.start as usize).version <= version;
         // Most searches are for version 0 or for a recent version. So handle 0 directly, and
         // otherwise use an exponential search from the end.
-        let (mut end, mut part) = (if version == 0 { 0 } else { self.locators.len() }, 1);
+        let mut end = if version == 0 { 0 } else { self.locators.len() };
+        let mut part = 1;
         while end > 0 {
             let start = end.saturating_sub(part);
             if is_below(&self.locators[start]) {
                 return start + self.locators[start..end].partition_point(is_below);
             }
-            (end, part) = (start, 2 * part);
+            end = start;
+            part *= 2;
         }
         0
     }
@@ -437,7 +441,8 @@ impl LogIndex {
     fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
         let LogIndex { bytes, locators, newest, .. } = self;
         let entry = entry_at(bytes, locators[at].start as usize);
-        let (version, len) = (entry.version, entry.bytes.len());
+        let version = entry.version;
+        let len = entry.bytes.len();
         let is_visible = entry.ops().any(|op| !is_reserved(op.key));
         let is_its_row = |held: &IndexRow| held.position as usize == at;
         let mut is_tombstone = false;
@@ -477,7 +482,8 @@ impl LogIndex {
             }
         }
         // `dead` is outdated now, so the next `find_dead` starts from the beginning.
-        (self.dead, self.searched) = (PositionSet::default(), 0);
+        self.dead = PositionSet::default();
+        self.searched = 0;
         deleted
     }
 
@@ -500,7 +506,8 @@ impl LogIndex {
         let mut moved = Vec::with_capacity(locators.len());
         let mut kept = 0;
         // Each run of entries between two holes is moved down at once.
-        let (mut gap, mut run) = (0, 0);
+        let mut gap = 0;
+        let mut run = 0;
         for at in 0..locators.len() {
             let Locator { start, older } = locators[at];
             if older == HOLE {
@@ -523,7 +530,8 @@ impl LogIndex {
         bytes.truncate(bytes.len() - gap);
         locators.truncate(kept);
         newest.iter_mut().for_each(|held| held.position = moved[held.position as usize]);
-        (*holes, *removed) = (0, 0);
+        *holes = 0;
+        *removed = 0;
         for at in core::mem::take(dead).positions() {
             dead.add(moved[at] as usize);
         }
@@ -555,7 +563,8 @@ impl LogIndex {
 impl Clone for LogIndex {
     fn clone(&self) -> Self {
         let LogIndex { bytes, locators, newest, dead, .. } = self;
-        let (bytes, locators) = (with_slack(bytes), with_slack(locators));
+        let bytes = with_slack(bytes);
+        let locators = with_slack(locators);
         LogIndex { bytes, locators, newest: newest.clone(), dead: dead.clone(), ..*self }
     }
 }

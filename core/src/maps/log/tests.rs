@@ -150,7 +150,8 @@ fn a_log_agrees_with_a_list() {
     for round in 0..300 {
         let history = round % 2 == 0;
         let hasher = KeyHasher::with_seed(round);
-        let (mut log, mut oracle) = (Log::default(), Oracle::default());
+        let mut log = Log::default();
+        let mut oracle = Oracle::default();
         let mut version = 0;
         let mut clones = Vec::new();
         for _ in 0..rng.usize(..100) {

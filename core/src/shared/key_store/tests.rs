@@ -31,7 +31,8 @@ fn contents(store: &KeyStore) -> Contents {
 /// Makes a random change to both.
 fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64) {
     let key = rng.u16(..600).to_be_bytes();
-    let (short, withheld) = (shared_short_id(1, &key), WITHHELD[rng.usize(..4)]);
+    let short = shared_short_id(1, &key);
+    let withheld = WITHHELD[rng.usize(..4)];
     match rng.u8(..8) {
         0 | 1 => {
             store.remove(short);
@@ -59,7 +60,8 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
 
 #[test]
 fn the_store_is_a_map_whose_clones_stay_as_they_were() {
-    let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
+    let mut store = KeyStore::default();
+    let mut oracle = Contents::new();
     let mut rng = Rng::with_seed(first_seed());
     let mut clones = Vec::new();
     for step in 0..20_000 {
@@ -73,7 +75,8 @@ fn the_store_is_a_map_whose_clones_stay_as_they_were() {
 
 #[test]
 fn the_memory_follows_the_keys() {
-    let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
+    let mut store = KeyStore::default();
+    let mut oracle = Contents::new();
     let mut rng = Rng::with_seed(first_seed());
     (0..20_000).for_each(|step| change(&mut store, &mut oracle, &mut rng, step));
     for short in oracle.keys() {

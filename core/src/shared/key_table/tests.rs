@@ -43,7 +43,8 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
     ];
     for (seed, order) in (first_seed()..).zip(orders) {
         let mut rng = Rng::with_seed(seed);
-        let (mut table, mut oracle) = (KeyTable::default(), Oracle::new());
+        let mut table = KeyTable::default();
+        let mut oracle = Oracle::new();
         let mut clones = Vec::new();
         for step in 0..12_000 {
             let short = order(&mut rng, step) & !15;

@@ -12,7 +12,8 @@ fn read(bytes: &[u8]) -> Entry<'_> {
 #[test]
 fn a_set_round_trips() {
     for (version, key, value) in [(1, 1, 0), (127, 5, 120), (128, 127, 128), (1 << 59, 300, 70)] {
-        let (key, value) = (alloc::vec![7u8; key], alloc::vec![9u8; value]);
+        let key = alloc::vec![7u8; key];
+        let value = alloc::vec![9u8; value];
         let mut bytes = Vec::new();
         put_set(&mut bytes, version, &key, &value);
         let op = Op { key: &key, value: Some(&value) };
@@ -22,7 +23,8 @@ fn a_set_round_trips() {
 
 /// Encodes a random `Set`, truncates or extends it, and corrupts up to two of its first bytes.
 fn mutated_entry(rng: &mut fastrand::Rng) -> Vec<u8> {
-    let (bits, key) = (rng.u8(1..25), rng.usize(1..4));
+    let bits = rng.u8(1..25);
+    let key = rng.usize(1..4);
     let mut bytes = Vec::new();
     put_set(&mut bytes, rng.u64(1..1 << bits), &[7; 3][..key], &[9; 20]);
     bytes.resize(rng.usize(1..40), rng.u8(..));

@@ -11,7 +11,8 @@ fn writer(budget: usize) -> Writer {
 
 #[test]
 fn the_sections_that_are_cut_leave_room_for_the_longest_required_ones() {
-    let (scope, most) = (Scope::Prefix([7; 1024].into()), u64::MAX >> 1);
+    let scope = Scope::Prefix([7; 1024].into());
+    let most = u64::MAX >> 1;
     let spans = vec![Span { key: 1, writer: 2, from: 1 << 57, to: 1 << 58 }; 100];
     let page = Some(LedgerPage { forgotten: 1, nonce: 1, spans });
     let all = Extensions {

@@ -81,7 +81,8 @@ impl Followed {
         // Read all changes as one page, because the host could change between two pages.
         let filter = Filter { prefix: &self.prefix, participant: None };
         let page = host.changes(self.cursor.as_deref(), usize::MAX, filter)?;
-        let (mut before, mut diff) = (Before::new(), Diff::default());
+        let mut before = Before::new();
+        let mut diff = Diff::default();
         for change in page.iter() {
             inspect(&change);
             self.apply(change, &mut before);

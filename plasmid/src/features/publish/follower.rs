@@ -78,7 +78,8 @@ impl Follower {
         let mut stream = copy.host.create_stream(Rounds::Many, Mode::Pull);
         stream.enable_push(&mut copy.host);
         stream.gossip();
-        (self.copy, self.stream) = (Some(copy), Some(stream));
+        self.copy = Some(copy);
+        self.stream = Some(stream);
         Ok(())
     }
 

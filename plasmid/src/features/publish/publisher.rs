@@ -164,7 +164,8 @@ impl Usage {
         let mut batch = Batch::new();
         let Usage { mut live, mut garbage } = *self;
         for (key, value) in group {
-            let (old, new) = (mirror.get(key), value.as_deref());
+            let old = mirror.get(key);
+            let new = value.as_deref();
             if old == new {
                 continue;
             }
@@ -177,7 +178,8 @@ impl Usage {
             };
         }
         mirror.commit(&batch)?;
-        (self.live, self.garbage) = (live, garbage);
+        self.live = live;
+        self.garbage = garbage;
         Ok(())
     }
 }

@@ -74,7 +74,10 @@ impl Place {
             ["gateway"] => self.is_preferred = true,
             ["open"] => self.is_open = true,
             ["memory"] => self.has_earlier_ring = true,
-            ["ring", "2"] => (self.shares_memory, self.has_earlier_ring) = (true, false),
+            ["ring", "2"] => {
+                self.shares_memory = true;
+                self.has_earlier_ring = false;
+            }
             ["data", digits] => self.directory = u64::from_str_radix(digits, 16).ok(),
             _ => {}
         }

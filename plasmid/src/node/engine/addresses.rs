@@ -43,7 +43,8 @@ impl Addresses {
 
     /// A card with only the addresses and the ports.
     pub(super) fn card(&self) -> Card {
-        let (addresses, named_ports) = (self.own.addresses(), self.named.certain().clone());
+        let addresses = self.own.addresses();
+        let named_ports = self.named.certain().clone();
         Card { addresses, named_ports, borrowed_port: self.borrowed, ..Card::default() }
     }
 

@@ -350,7 +350,8 @@ impl Discovery {
 
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
         let Some(needed_at) = self.needed_at.remove(&link.id) else { return };
-        let (address, has_answered) = (link.address, link.rounds() > 0);
+        let address = link.address;
+        let has_answered = link.rounds() > 0;
         match reason {
             CloseReason::Parted { is_full: false, .. } if needed_at.is_none() => return,
             CloseReason::Parted { is_spare, .. } => {

@@ -179,7 +179,8 @@ impl Health {
     pub(super) fn ask(&mut self, member: Tag, now: Duration) {
         let record = self.records.entry(member).or_default();
         if record.asked_at.is_none() {
-            (record.asked_at, self.next_at) = (Some(now), self.next_at.min(now));
+            record.asked_at = Some(now);
+            self.next_at = self.next_at.min(now);
         }
     }
 

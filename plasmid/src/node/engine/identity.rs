@@ -160,7 +160,8 @@ impl Identity {
         if !ignore_nonfatal(result.map(|_| true).map_err(Error::from))? {
             return Ok(None);
         }
-        (self.default, self.renaming) = (None, Some(cx.storage.next_request()));
+        self.default = None;
+        self.renaming = Some(cx.storage.next_request());
         cx.ask(Command::Store);
         start_afresh(cx);
         self.follow_id(cx).map(|()| Some(new))

@@ -323,7 +323,8 @@ impl Layout {
     /// Applies the rules. Returns the peers with which a round is due.
     fn choose(&mut self, peers: &Peers<'_>, now: Duration) -> Vec<ShortId> {
         self.choose_at = None;
-        let (own, relays) = (self.plan.own(), self.possible_relays(peers));
+        let own = self.plan.own();
+        let relays = self.possible_relays(peers);
         let relay = relays.first().copied();
         let above = relay.and_then(|relay| peers[&relay].path()).unwrap_or_default();
         // Cut off a loop. The relay's path can lead back here until it gets this node's notice.
@@ -409,7 +410,8 @@ impl Layout {
 
     /// Finds the direct peers by rule 2, and the clients by their requests.
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
-        let (own, relay) = (self.plan.own(), self.path.first().copied());
+        let own = self.plan.own();
+        let relay = self.path.first().copied();
         let has_direct = relay.is_some() && !self.plan.has_earlier_node;
         let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_late && peer.relay() == relay;
         let group = self.plan.mesh();
@@ -561,7 +563,8 @@ impl RingSteps {
         if now < self.due_at {
             return None;
         }
-        let (need, waited) = (need?, now.saturating_sub(self.since));
+        let need = need?;
+        let waited = now.saturating_sub(self.since);
         self.due_at = now + ring_retry(waited);
         Some(match need {
             // Force it after a wait: a ring that nobody offers is an unknown or frozen node's.

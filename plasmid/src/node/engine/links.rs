@@ -204,7 +204,8 @@ impl Links {
     }
 
     pub(super) fn call(&mut self, to: SocketAddr, time: Duration, now: Duration) {
-        let (id, deadline) = (self.new_id(), now + time);
+        let id = self.new_id();
+        let deadline = now + time;
         self.calls.insert(id, Call { address: to, started_at: now, deadline, is_unsealed: false });
         self.next_at = self.next_at.min(deadline);
         self.actions.push_back(Action::Connect(id, to));
@@ -304,7 +305,8 @@ impl Links {
         let (arrivals, result) = link.receive(host, bytes, now);
         if arrivals.has_news {
             let has_shared_key = note_source(host, link, before)?;
-            let (source, is_by_round) = (link.short, arrivals.has_round_news);
+            let source = link.short;
+            let is_by_round = arrivals.has_round_news;
             let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round };
             events.push_back(LinkEvent::Changed(arrival));
         }
@@ -384,7 +386,8 @@ impl Links {
     pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Duration) {
         if let CloseReason::Parted { is_full, is_spare } = reason {
             let mut notice = Notice::default();
-            (notice.is_full, notice.is_spare) = (is_full, is_spare);
+            notice.is_full = is_full;
+            notice.is_spare = is_spare;
             self.send(id, Control::Notice(notice));
             // After an error, the engine stops at its next use of the host.
             let _ = self.transmit(id, |_, _| false, now);

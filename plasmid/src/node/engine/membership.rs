@@ -61,7 +61,8 @@ impl Membership {
             ids.iter().for_each(|id| host.mark(id, MemberState::Suspect));
         })?;
         host.receipts().machine = place.machine();
-        let (roster, empty) = (Roster::default(), card.as_ref().map(|_| Card::default()));
+        let roster = Roster::default();
+        let empty = card.as_ref().map(|_| Card::default());
         let mut this = Membership {
             host,
             roster,
@@ -133,7 +134,8 @@ impl Membership {
     /// reachable again. Behind a partition, it can have sent messages after its failure.
     fn follow_machines(&mut self) -> Result<(), Error> {
         let Membership { roster, host, cut_off, ended, .. } = self;
-        let (before, ended_before) = (std::mem::take(cut_off), std::mem::take(ended));
+        let before = std::mem::take(cut_off);
+        let ended_before = std::mem::take(ended);
         let up = LazyCell::new(|| BTreeSet::from_iter(roster.up().map(|it| it.card.place.machine)));
         for member in roster.members().iter().filter(|it| it.state == MemberState::Failed) {
             if ended_before.contains(&member.id) {

@@ -126,7 +126,8 @@ impl ReceiptService {
         } else if wants_round && link.is_outbound() {
             cx.ask(Command::Round(link.id, Urgency::Now));
         }
-        let (mut witnessed, mut store) = (None, None);
+        let mut witnessed = None;
+        let mut store = None;
         if !members.is_empty() {
             let goal = Goal::new(Quorum { peers: Peers::Members(members), ..Quorum::default() });
             witnessed = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
@@ -136,7 +137,8 @@ impl ReceiptService {
             cx.ask(Command::Store);
         }
         let mut receipt = Receipt::default();
-        (receipt.number, receipt.is_same) = (number, is_same);
+        receipt.number = number;
+        receipt.is_same = is_same;
         self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, witnessed });
         self.next_at = Duration::ZERO;
     }
@@ -226,7 +228,8 @@ impl ReceiptService {
             if !open.is_sent || receipt != open.receipt {
                 cx.ask(Command::Send(*id, Control::Receipt(receipt.clone())));
             }
-            (open.receipt, open.is_sent) = (receipt, true);
+            open.receipt = receipt;
+            open.is_sent = true;
         }
         self.questions.retain(|_, open| !open.is_sent || open.witnessed.is_some());
         Ok(())
@@ -235,13 +238,15 @@ impl ReceiptService {
     /// Merges the waits that differ only in how new a state they need. Each result has the newest
     /// goal, which covers the others, and the age of the oldest.
     fn open_goals(&mut self, cx: &Context) -> Vec<(Goal, Duration)> {
-        let (before, mut goals) = (std::mem::take(&mut self.waits), Vec::<(Goal, _)>::new());
+        let before = std::mem::take(&mut self.waits);
+        let mut goals = Vec::<(Goal, _)>::new();
         for goal in cx.host.waiters().all() {
             let since = before.get(&goal.ticket).copied().unwrap_or(cx.now);
             self.waits.insert(goal.ticket, since);
             match goals.iter_mut().find(|(older, _)| older.is_like(&goal)) {
                 Some((older, _)) => {
-                    (older.ticket, older.version) = (goal.ticket, older.version.max(goal.version));
+                    older.ticket = goal.ticket;
+                    older.version = older.version.max(goal.version);
                 }
                 None => goals.push((Goal::clone(&goal), cx.now - since)),
             }
@@ -250,7 +255,8 @@ impl ReceiptService {
     }
 
     fn question(&mut self, link: &Link, wish: Wish, cx: &mut Context) -> Result<(), Error> {
-        let (asking, held) = (self.asking.entry(link.id).or_default(), link.delivery().decided);
+        let asking = self.asking.entry(link.id).or_default();
+        let held = link.delivery().decided;
         if link.has_controls() {
             let ticket = cx.host.waiters().ticket();
             let position = cx.host.read(|host| Position::of(host, ticket))?;

@@ -122,7 +122,8 @@ impl Siblings {
         let open = |(memory, it): (_, Invitation)| {
             host.lock().write(|host| (Arc::new(RingEnd::new(host, memory, it.door)), it))
         };
-        (self.ring, self.rounds) = (ring.map(open).transpose()?, None);
+        self.ring = ring.map(open).transpose()?;
+        self.rounds = None;
         if self.ring.is_some() {
             self.failure = None;
         }
@@ -145,7 +146,8 @@ impl Siblings {
         let has_shared_key = !pulled.sources.is_empty();
         if has_shared_key {
             cx.host.read(|host| {
-                let (mut receipts, sources) = (cx.host.receipts(), pulled.sources.iter());
+                let mut receipts = cx.host.receipts();
+                let sources = pulled.sources.iter();
                 sources.for_each(|(peer, count)| receipts.note_source(host, peer, *count));
             })?;
         }
@@ -184,7 +186,8 @@ impl Siblings {
         if let Some((ring, _)) = &self.ring {
             ring.skip(layout.routes().skipped_by_ring());
         }
-        let (own, places) = (cx.card.map(|it| &it.place), cx.roster.siblings());
+        let own = cx.card.map(|it| &it.place);
+        let places = cx.roster.siblings();
         let mut sharing = places
             .map(|it| &it.card.place)
             .filter(|it| it.shares_memory && own.is_some_and(|it| it.shares_memory));

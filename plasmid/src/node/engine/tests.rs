@@ -38,7 +38,8 @@ impl Bed {
             let Some(Action::Connect(id, _)) = links.next_action() else { panic!("no call") };
             links.on_connected(id, Ends { local: remote, remote }, Duration::ZERO).expect("a host");
         }
-        let (health, storage) = (Health::new(Rng::with_seed(1)), Storage::new(false, false));
+        let health = Health::new(Rng::with_seed(1));
+        let storage = Storage::new(false, false);
         Bed { host, links, roster: Default::default(), health, storage, out: VecDeque::new() }
     }
 
@@ -71,7 +72,8 @@ impl Bed {
 
 #[test]
 fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
-    let (mut bed, mut rounds) = (Bed::new(2), Rounds::new(Rng::with_seed(1)));
+    let mut bed = Bed::new(2);
+    let mut rounds = Rounds::new(Rng::with_seed(1));
     [1, 2].into_iter().for_each(|id| rounds.request(id, Urgency::Paced, Weight::Full));
     assert_eq!(bed.start_rounds(&mut rounds, PROMPT / 2), [1]);
     assert_eq!(rounds.next_at(), PROMPT);
@@ -99,7 +101,8 @@ fn a_node_starts_at_most_fifty_rounds_a_second() {
 #[test]
 fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
-        let (Bed { mut links, mut health, roster, .. }, now) = (Bed::new(1), 3 * PROMPT);
+        let Bed { mut links, mut health, roster, .. } = Bed::new(1);
+        let now = 3 * PROMPT;
         links.start_round(1, Weight::Full, Duration::ZERO);
         health.on_tick(true, &roster, &links, now);
         health.on_wake(now - lag, Now { uptime: now, wall: now });

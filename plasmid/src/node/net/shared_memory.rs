@@ -84,7 +84,8 @@ impl SharedMemory {
     /// failures.
     pub(super) fn serve_door(&mut self, poll: &Registry) -> Vec<EngineEvent<'static>> {
         let Some((door, _)) = &self.door else { return Vec::new() };
-        let (mut answer, mut errors) = (None, Vec::new());
+        let mut answer = None;
+        let mut errors = Vec::new();
         for datagram in std::iter::from_fn(|| door.receive().transpose()).take(MAX_DATAGRAMS) {
             match (datagram, &self.current) {
                 (Err(error), _) => {

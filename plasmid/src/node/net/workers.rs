@@ -132,7 +132,8 @@ impl Workers {
 
     /// Starts a lookup. Returns an event if that fails.
     pub(super) fn look_up(&self, seed: Seed) -> Option<EngineEvent<'static>> {
-        let (reporter, allows_remote) = (self.reporter.clone(), self.allows_remote);
+        let reporter = self.reporter.clone();
+        let allows_remote = self.allows_remote;
         let wanted = seed.clone();
         let work =
             move || Ok(EngineEvent::LookedUp(wanted.clone(), look_up(&wanted, allows_remote)));

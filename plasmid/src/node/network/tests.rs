@@ -83,8 +83,10 @@ fn a_cluster_name_with_stray_characters_is_shown_escaped() {
 
 #[test]
 fn options_that_are_probably_mistakes_get_a_warning() {
-    let (random, password) = (Some("07".repeat(32)), Some("x".repeat(31) + "\n"));
-    let (nowhere, remote) = (Some(""), Some("10.0.0.7"));
+    let random = Some("07".repeat(32));
+    let password = Some("x".repeat(31) + "\n");
+    let nowhere = Some("");
+    let remote = Some("10.0.0.7");
     for (cluster, seed, listen, advertise, secret, start) in [
         ("shop", "10.0.0.7", nowhere, None, &None, Some("`listen` is empty and")),
         ("shop", "10.0.0.7", nowhere, None, &random, None),

@@ -15,7 +15,9 @@ fn merges(has_file: bool, count: usize, end: fn(&mut Cluster, usize)) -> bool {
     end(&mut cluster, 2);
     cluster.advance(30 * SECOND);
     let stranger = &mut cluster.nodes[2];
-    (stranger.id, stranger.seeds, stranger.disk) = (b"stranger".into(), Vec::new(), None);
+    stranger.id = b"stranger".into();
+    stranger.seeds = Vec::new();
+    stranger.disk = None;
     stranger.former.clear();
     cluster.start(2);
     cluster.set_flag(2, "staging");

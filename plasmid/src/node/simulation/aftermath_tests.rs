@@ -43,7 +43,8 @@ fn a_member_that_loses_too_many_packets_fails_once_and_returns_when_that_ends() 
 fn a_member_returns_over_a_path_that_is_good_enough_for_its_timeout() {
     for (loss, lag) in [(10, Duration::ZERO), (0, SECOND / 10)] {
         let mut cluster = star(3, 1, 10, 1);
-        (cluster.network.machines[2].loss, cluster.network.machines[2].lag) = (loss, lag);
+        cluster.network.machines[2].loss = loss;
+        cluster.network.machines[2].lag = lag;
         cluster.pause(2, 20 * SECOND);
         cluster.advance(20 * SECOND);
         assert_eq!(cluster.member_state(1, 2), Some(MemberState::Failed));
@@ -107,7 +108,8 @@ fn a_member_that_is_killed_with_its_only_peer_is_noticed() {
 fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
     with_seeds(3, |seed| {
         let mut cluster = Cluster::new(3, 1, seed);
-        (cluster.nodes[2].port, cluster.nodes[2].failure_timeout) = (None, Some(2 * SECOND));
+        cluster.nodes[2].port = None;
+        cluster.nodes[2].failure_timeout = Some(2 * SECOND);
         let mut cluster = cluster.settle();
         cluster.follow();
         cut(&mut cluster, 0, 2);

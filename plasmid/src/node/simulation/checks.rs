@@ -107,7 +107,8 @@ impl Cluster {
     /// in all.
     pub(super) fn schedule_writes(&mut self, writers: &[usize], rate: u32, seconds: u32) {
         for n in 0..rate * seconds {
-            let (at, is_shared) = (writers[self.rng.usize(..writers.len())], self.rng.bool());
+            let at = writers[self.rng.usize(..writers.len())];
+            let is_shared = self.rng.bool();
             self.schedule_task(SECOND * n / rate, at, Task::Write { is_shared });
         }
     }
@@ -209,7 +210,8 @@ impl Cluster {
         let newest = |own: &Option<View>| own.as_ref().and_then(|own| reached(own, own.id()));
         let newest: Vec<Option<(u64, u64)>> = views.iter().map(newest).collect();
         let look = |view: &View, member: usize| {
-            let (id, newest) = (&self.nodes[member].id, newest[member]);
+            let id = &self.nodes[member].id;
+            let newest = newest[member];
             let copy = view.participant(id).filter(|copy| copy.status() == Status::Present);
             let state = copy.map(|copy| copy.member_state());
             let knows = copy.map(|copy| (copy.generation(), copy.max_version()));

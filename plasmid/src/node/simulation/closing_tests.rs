@@ -152,7 +152,8 @@ fn a_refusal_is_a_warning_that_names_the_member_and_the_limit() {
 fn a_writer_waits_while_a_large_state_arrives() {
     let mut cluster = machine(&[MEMBER]);
     cluster.write_flag(MEMBER, "large", 1_000_000);
-    (cluster.network.bandwidth, cluster.network.local_bandwidth) = (200_000, 200_000);
+    cluster.network.bandwidth = 200_000;
+    cluster.network.local_bandwidth = 200_000;
     cluster.start(WRITER);
     cluster.set_flag(WRITER, "flag");
     let (time, warnings) = cluster.close_node(WRITER);

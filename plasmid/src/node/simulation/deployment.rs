@@ -50,9 +50,11 @@ impl Deployment {
     pub(super) fn new(seed: u64) -> Self {
         let mut cluster = Cluster::switched_off(MACHINES, PER_MACHINE, seed);
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = REMEMBERED);
-        let (workers, pods) = (cluster.rng.usize(1..PER_MACHINE), cluster.rng.usize(1..=3));
+        let workers = cluster.rng.usize(1..PER_MACHINE);
+        let pods = cluster.rng.usize(1..=3);
         println!("{pods} pods with {workers} workers");
-        let (flags, deleted) = (Vec::new(), Vec::new());
+        let flags = Vec::new();
+        let deleted = Vec::new();
         let mut deployment =
             Deployment { cluster, workers, flags, deleted, has_fault: false, steps: 1 };
         if deployment.cluster.rng.u8(..8) == 0 {
@@ -112,7 +114,8 @@ impl Deployment {
     pub(super) fn add_fault(&mut self) {
         let running = self.cluster.running();
         let Cluster { network, rng, .. } = &mut self.cluster;
-        let (kind, time) = (rng.u8(..9), Duration::from_millis(rng.u64(100..8_000)));
+        let kind = rng.u8(..9);
+        let time = Duration::from_millis(rng.u64(100..8_000));
         match kind {
             0 => network.lookup_time = time,
             1 => network.loss = rng.u8(1..15),
@@ -158,8 +161,11 @@ impl Deployment {
         let at = (pod * PER_MACHINE..(pod + 1) * PER_MACHINE).find(is_free).expect("a free port");
         let id = format!("process-{}", self.cluster.rng.u32(..));
         let node = &mut self.cluster.nodes[at];
-        (node.id, node.has_default_id, node.purpose) = (id.into(), false, Purpose::Member);
-        (node.dir, node.config.limits.value_bytes) = (None, VALUE_BYTES as u64);
+        node.id = id.into();
+        node.has_default_id = false;
+        node.purpose = Purpose::Member;
+        node.dir = None;
+        node.config.limits.value_bytes = VALUE_BYTES as u64;
         node.seeds = vec![Seed::Name("seeds".into(), FIRST_PORT)];
         node.port = listens.then_some(FIRST_PORT + (at % PER_MACHINE) as u16);
         prepare(node);
@@ -181,7 +187,8 @@ impl Deployment {
 
     /// Waits until `wait_ready` would return on all of `nodes`. Each must have all flags then.
     pub(super) fn wait_ready(&mut self, nodes: &[usize]) {
-        let (mut waiting, end) = (nodes.to_vec(), self.cluster.now + READY_TIMEOUT);
+        let mut waiting = nodes.to_vec();
+        let end = self.cluster.now + READY_TIMEOUT;
         let mut pause = Duration::from_micros(200);
         loop {
             waiting.retain(|at| {
@@ -279,7 +286,8 @@ impl Deployment {
         for pod in self.free_machines() {
             self.boot(pod);
             twins.push(self.start_as(pod, true, |node| {
-                (node.id, node.has_default_id) = (id.clone().into(), true)
+                node.id = id.clone().into();
+                node.has_default_id = true;
             }));
         }
         self.cluster.advance(5 * SECOND);

@@ -62,7 +62,8 @@ impl Cluster {
     pub(super) fn start(&mut self, at: usize) {
         self.exit(at);
         self.knock(at);
-        let (number, wall) = (self.next_number(), self.wall_clock(at));
+        let number = self.next_number();
+        let wall = self.wall_clock(at);
         self.nodes[at].start(number, self.now, wall, self.per_machine as u16);
         self.perform_actions(at);
     }
@@ -101,7 +102,8 @@ impl Cluster {
     }
 
     fn run(&mut self, at: usize, task: Task) {
-        let (now, wall) = (self.now, self.wall_clock(at));
+        let now = self.now;
+        let wall = self.wall_clock(at);
         let process = self.process(at);
         match task {
             Task::Wake if process.wakes_at > now => return,
@@ -115,7 +117,9 @@ impl Cluster {
             }
             Task::Write { is_shared } => {
                 let nanos = (now.as_nanos() as u64).to_be_bytes();
-                let (host, key, value) = (&process.host, nanos, [MARKER, &nanos].concat());
+                let host = &process.host;
+                let key = nanos;
+                let value = [MARKER, &nanos].concat();
                 // A node that has left refuses own writes.
                 let _ =
                     if is_shared { host.shared().set(key, value) } else { host.set(key, value) };
@@ -273,7 +277,8 @@ impl Cluster {
         }
         self.ring_bells(at);
         self.check_wait(at);
-        let (earliest, process) = (self.now + Duration::from_micros(1), self.process(at));
+        let earliest = self.now + Duration::from_micros(1);
+        let process = self.process(at);
         process.mailbox.set_stats(process.engine.stats());
         let next = (process.started_at + process.engine.next_at()).max(earliest);
         if next < process.wakes_at {
@@ -328,7 +333,8 @@ impl Cluster {
                 self.schedule_task(self.nodes[at].disk_time, at, Task::Store(job))
             }
             Action::Report(status, notes) => {
-                let (wall, process) = (self.wall_clock(at), self.process(at));
+                let wall = self.wall_clock(at);
+                let process = self.process(at);
                 let status = status.map(|it| (*it, process.engine.stats()));
                 process.mailbox.publish(status, notes, wall);
             }

@@ -38,7 +38,8 @@ impl Cluster {
     /// time, some nodes write.
     pub(super) fn inject_fault(&mut self, max_nodes: usize) {
         for at in self.pick_running(3) {
-            let (time, is_shared) = (Duration::from_millis(self.rng.u64(..500)), self.rng.bool());
+            let time = Duration::from_millis(self.rng.u64(..500));
+            let is_shared = self.rng.bool();
             self.schedule_task(time, at, Task::Write { is_shared });
         }
         let victims = self.pick_running(max_nodes);

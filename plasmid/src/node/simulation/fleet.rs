@@ -46,8 +46,8 @@ impl Fleet {
         let servers = 1 + rng.usize(..3).min(size / per_machine - 1);
         cluster.network.records = Some((0..servers).collect());
         cluster.network.delay = Duration::from_micros([200, 200, 1_000, 20_000][rng.usize(..4)]);
-        let ([nat, deaf], has_timeouts) =
-            ([0; 2].map(|_| [0, 0, 0, 30, 100][rng.usize(..5)]), rng.u8(..5) == 0);
+        let [nat, deaf] = [0; 2].map(|_| [0, 0, 0, 30, 100][rng.usize(..5)]);
+        let has_timeouts = rng.u8(..5) == 0;
         for machine in &mut cluster.network.machines[servers..] {
             machine.is_behind_nat = rng.u8(..100) < nat;
         }
@@ -59,7 +59,8 @@ impl Fleet {
             let seconds = [2, 5, 10, 30][rng.usize(..4)];
             node.failure_timeout = has_timeouts.then(|| Duration::from_secs(seconds));
         }
-        let (zones, preferred) = ([1, 1, 2, 3][rng.usize(..4)], [0, 0, 20][rng.usize(..3)]);
+        let zones = [1, 1, 2, 3][rng.usize(..4)];
+        let preferred = [0, 0, 20][rng.usize(..3)];
         cluster.set_zones(zones);
         cluster.nodes.iter_mut().for_each(|it| it.place.is_preferred = rng.u8(..100) < preferred);
         let sharing = [100, 100, 70, 0][rng.usize(..4)];
@@ -129,7 +130,8 @@ impl Fleet {
     /// Checks that writes reach all nodes sooner than rounds would bring them.
     fn expect_pushes(&mut self) {
         for _ in 0..3 {
-            let (writer, key) = (self.cluster.random_running(), format!("{:?}", self.cluster.now));
+            let writer = self.cluster.random_running();
+            let key = format!("{:?}", self.cluster.now);
             self.cluster.set_flag(writer, &key);
             self.pass(12 * self.cluster.network.delay + SECOND / 50);
             for at in self.cluster.running() {
@@ -176,7 +178,8 @@ impl Fleet {
     /// Checks that all healthy nodes know of the end of each member in time, and within 2 s of
     /// each other.
     fn expect_failed(&mut self, dead: &[usize], limit: impl Fn(&Fleet, usize) -> Duration) {
-        let (start, known) = (self.cluster.now, self.cluster.record.accusations.len());
+        let start = self.cluster.now;
+        let known = self.cluster.record.accusations.len();
         let mut limits = Vec::from_iter(dead.iter().map(|at| (limit(self, *at), *at)));
         limits.sort_unstable();
         for (limit, member) in limits {
@@ -237,7 +240,8 @@ impl Fleet {
     }
 
     fn resize(&mut self) {
-        let (leaving, count) = (self.pick_nodes(), self.cluster.rng.usize(1..=8));
+        let leaving = self.pick_nodes();
+        let count = self.cluster.rng.usize(1..=8);
         if self.cluster.rng.bool() {
             self.grow(count);
         } else {
@@ -252,7 +256,8 @@ impl Fleet {
         frozen.iter().for_each(|at| self.cluster.pause(*at, time));
         self.sick.clone_from(&frozen);
         self.tell(format!("{frozen:?} freeze for {time:?}"));
-        let (end, known) = (self.cluster.now + time, self.cluster.record.accusations.len());
+        let end = self.cluster.now + time;
+        let known = self.cluster.record.accusations.len();
         let patient = match frozen[..] {
             [at] if time + SECOND / 5 < self.timeout(at) => Some(self.cluster.nodes[at].id.clone()),
             _ => None,
@@ -290,7 +295,8 @@ impl Fleet {
     }
 
     fn lose_packets(&mut self) {
-        let (machine, loss) = (self.pick_machine(), self.cluster.rng.u8(5..=40));
+        let machine = self.pick_machine();
+        let loss = self.cluster.rng.u8(5..=40);
         self.cluster.network.machines[machine].loss = loss;
         self.tell(format!("machine {machine} loses {loss} %"));
         self.expect_steady(machine, 40 * SECOND);
@@ -298,8 +304,8 @@ impl Fleet {
 
     /// Checks that each node reports those of a machine at most once, and gets their writes.
     fn expect_steady(&mut self, machine: usize, time: Duration) {
-        let (members, known) =
-            (self.cluster.running_on(machine), self.cluster.record.accusations.len());
+        let members = self.cluster.running_on(machine);
+        let known = self.cluster.record.accusations.len();
         let key = format!("at {:?}", self.cluster.now);
         members.first().into_iter().for_each(|at| self.cluster.set_flag(*at, &key));
         self.pass(time);
@@ -317,7 +323,8 @@ impl Fleet {
 
     fn drop_large_packets(&mut self) {
         let machine = self.pick_machine().max(1);
-        let (deaf, key) = (self.cluster.running_on(machine), format!("at {:?}", self.cluster.now));
+        let deaf = self.cluster.running_on(machine);
+        let key = format!("at {:?}", self.cluster.now);
         self.cluster.network.machines[machine].drops_large = true;
         self.tell(format!("machine {machine} gets no large packets"));
         self.cluster.write_flag(0, &key, 4_000);
@@ -349,7 +356,8 @@ impl Fleet {
 
     /// Freezes some nodes, and meanwhile kills others and resets connections.
     fn overlap(&mut self) {
-        let (frozen, end) = (self.pick_nodes(), self.cluster.now + 20 * SECOND);
+        let frozen = self.pick_nodes();
+        let end = self.cluster.now + 20 * SECOND;
         frozen.iter().for_each(|at| self.cluster.pause(*at, 20 * SECOND));
         self.sick.clone_from(&frozen);
         self.tell(format!("{frozen:?} freeze for 20s"));

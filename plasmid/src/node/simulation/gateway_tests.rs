@@ -17,7 +17,8 @@ const GATEWAYS: [usize; 2] = [0, 4];
 
 fn fleet(seed: u64, prepare: impl Fn(&mut Cluster)) -> Cluster {
     let mut cluster = Cluster::switched_off(3, 4, seed);
-    (cluster.network.delay, cluster.network.records) = (MS, Some(vec![0]));
+    cluster.network.delay = MS;
+    cluster.network.records = Some(vec![0]);
     prepare(&mut cluster);
     cluster.settle_in_order((0..12).filter(|at| at % 4 != 3))
 }

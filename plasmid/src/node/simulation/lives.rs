@@ -168,7 +168,8 @@ impl Service {
         let disks = new_disks(seed);
         let has_ring = cluster.rng.u8(..4) > 0;
         for (at, node) in cluster.nodes.iter_mut().enumerate() {
-            (node.config.remembered, node.place.shares_memory) = (REMEMBERED, has_ring);
+            node.config.remembered = REMEMBERED;
+            node.place.shares_memory = has_ring;
             node.place.directory = (storage == Storage::Directory && has_ring).then_some(1);
             node.dir = (storage == Storage::Directory).then(|| disks[at / PER_MACHINE].clone());
             node.disk =

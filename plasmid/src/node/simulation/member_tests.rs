@@ -192,7 +192,8 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
 fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
     let mut cluster = Cluster::switched_off(3, 1, 1).seeded_by(&[0]);
     for at in [0, 2] {
-        (cluster.nodes[at].id, cluster.nodes[at].has_default_id) = (b"app:7527".into(), true);
+        cluster.nodes[at].id = b"app:7527".into();
+        cluster.nodes[at].has_default_id = true;
     }
     for at in 0..3 {
         cluster.start(at);
@@ -217,11 +218,13 @@ fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
         end(&mut cluster, at);
         cluster.advance(KILLED);
         let before = cluster.host(0).expect("a running node").view().expect("an open host");
-        (cluster.nodes[at].has_default_id, cluster.nodes[at].disk) = (true, None);
+        cluster.nodes[at].has_default_id = true;
+        cluster.nodes[at].disk = None;
         cluster.start(at);
         cluster.advance(KILLED);
 
-        let (old, new) = (cluster.nodes[at].id.clone(), cluster.id_of(at));
+        let old = cluster.nodes[at].id.clone();
+        let new = cluster.id_of(at);
         let after = cluster.host(0).expect("a running node").view().expect("an open host");
         assert_eq!(after.participant(&new).map(|new| new.member_state()), Some(MemberState::Alive));
         assert_eq!(new == old, state.is_none(), "{state:?}");

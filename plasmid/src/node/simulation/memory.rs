@@ -61,7 +61,8 @@ impl Cluster {
     }
 
     pub(super) fn enter_ring(&mut self, at: usize, ring: SharedRing) -> EngineEvent<'static> {
-        let (number, memory) = (ring.0, Arc::clone(&ring.1));
+        let number = ring.0;
+        let memory = Arc::clone(&ring.1);
         self.set_ring(at, Some(ring));
         let bells = self.nodes[at].process.as_ref().expect("a running node").bells.0.clone();
         EngineEvent::RingMapped(

@@ -13,7 +13,8 @@ use crate::node::simulation::tcp::Cluster;
 /// Three machines with three ready workers each. The fourth place of each is free.
 fn fleet(seed: u64) -> Cluster {
     let mut cluster = Cluster::switched_off(3, 4, seed);
-    (cluster.network.delay, cluster.network.records) = (MS, Some(vec![0, 1]));
+    cluster.network.delay = MS;
+    cluster.network.records = Some(vec![0, 1]);
     cluster.settle_in_order((0..12).filter(|at| at % 4 != 3))
 }
 
@@ -103,7 +104,8 @@ fn scripts_with_one_default_id_send_and_close_while_a_machine_is_cut_off() {
         cluster.network.cut_off(&[2]);
         cluster.reset_connections(2);
         for step in 0..20 {
-            (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);
+            cluster.nodes[7].id = b"script".into();
+            cluster.nodes[7].has_default_id = true;
             cluster.start(7);
             cluster.advance((step as u32 % 3) * 2 * MS);
             post(&mut cluster, 7, step..step + 1);
@@ -200,7 +202,9 @@ impl Chat {
         if cluster.now < process.paused_until || cluster.answer(at).is_none() {
             return;
         }
-        let (host, process, first) = (process.host.clone(), process.number, self.sent.len());
+        let host = process.host.clone();
+        let process = process.number;
+        let first = self.sent.len();
         if self.listeners.get(&at).is_none_or(|it| it.process != process) {
             let reader = subscribe(cluster, at);
             let has_failed =
@@ -226,7 +230,8 @@ impl Chat {
             if has_ended && got.clone().next().is_none() {
                 continue;
             }
-            let (mut next, mut has_gap) = (0, false);
+            let mut next = 0;
+            let mut has_gap = false;
             for number in got.map(number).chain([Some(self.sent.len())]) {
                 let Some(number) = number else {
                     has_gap = true;
@@ -236,7 +241,8 @@ impl Chat {
                 let missing =
                     (next.max(listener.first)..number).find(|it| self.sent[*it] == sender);
                 assert!(has_gap || missing.is_none(), "{at} lacks {missing:?} of {sender}");
-                (next, has_gap) = (number + 1, false);
+                next = number + 1;
+                has_gap = false;
             }
         }
     }
@@ -272,7 +278,8 @@ fn scripts_reuse_their_default_id_while_all_members_answer() {
     let mut cluster = fleet(1);
     let mut reader = subscribe(&cluster, 9);
     for step in 0..20 {
-        (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);
+        cluster.nodes[7].id = b"script".into();
+        cluster.nodes[7].has_default_id = true;
         cluster.start(7);
         cluster.advance((step as u32 % 2) * 100 * MS);
         post(&mut cluster, 7, step..step + 1);

@@ -208,17 +208,22 @@ impl Network {
         for (at, machine) in self.machines.iter_mut().enumerate() {
             machine.partition = usize::from(machines.contains(&at));
         }
-        (self.is_blocked[0][1], self.is_blocked[1][0]) = (true, true);
+        self.is_blocked[0][1] = true;
+        self.is_blocked[1][0] = true;
     }
 
     /// Removes all faults of the network. The machines keep their addresses and their clocks.
     pub(super) fn heal(&mut self) {
         (self.is_blocked, self.cuts) = Default::default();
         self.idle_limit = Duration::MAX;
-        (self.loss, self.bandwidth, self.lookup_time) = (0, BANDWIDTH, LOOKUP_TIME);
+        self.loss = 0;
+        self.bandwidth = BANDWIDTH;
+        self.lookup_time = LOOKUP_TIME;
         for machine in &mut self.machines {
-            (machine.has_firewall, machine.lag) = (false, Duration::ZERO);
-            (machine.loss, machine.drops_large) = (0, false);
+            machine.has_firewall = false;
+            machine.lag = Duration::ZERO;
+            machine.loss = 0;
+            machine.drops_large = false;
         }
     }
 }

@@ -63,8 +63,10 @@ pub(super) struct SharedKeys(BTreeSet<Vec<u8>>);
 
 impl Oracle for SharedKeys {
     fn write(&mut self, cluster: &mut Cluster, at: usize) {
-        let (host, new) = (host(cluster, at), cluster.rng.u32(..).to_string());
-        let (keys, kind) = (host.shared(), cluster.rng.u8(..5));
+        let host = host(cluster, at);
+        let new = cluster.rng.u32(..).to_string();
+        let keys = host.shared();
+        let kind = cluster.rng.u8(..5);
         let known = keys.entries().expect("an open host").into_keys();
         let known = Vec::from_iter(known.filter(|key| self.0.contains(key)));
         if let Some(old) = cluster.rng.choice(known)
@@ -130,7 +132,8 @@ impl Reader {
 impl Oracle for Broadcasts {
     fn on_start(&mut self, cluster: &Cluster, at: usize) {
         let messages = host(cluster, at).messages("").expect("an open host");
-        let (started_at, received) = (cluster.now, Vec::new());
+        let started_at = cluster.now;
+        let received = Vec::new();
         self.readers.insert(at, Reader { messages, started_at, received, due_from: None });
     }
 
@@ -141,7 +144,8 @@ impl Oracle for Broadcasts {
     }
 
     fn problem(&mut self, _: &Cluster, at: usize) -> Option<String> {
-        let (reader, mut seen) = (self.readers.get_mut(&at).expect("a reader"), BTreeSet::new());
+        let reader = self.readers.get_mut(&at).expect("a reader");
+        let mut seen = BTreeSet::new();
         reader.read(self.sent.len());
         for &number in &reader.received {
             if !seen.insert(number) {

@@ -11,7 +11,8 @@ use crate::node::simulation::tcp::Cluster;
 
 fn plan(machines: usize, workers: usize, zones: usize, seed: u64) -> Cluster {
     let mut cluster = Cluster::switched_off(machines, workers, seed).seeded_by(&[0, 1]);
-    (cluster.network.delay, cluster.network.zone_delay) = (MS, 30 * MS);
+    cluster.network.delay = MS;
+    cluster.network.zone_delay = 30 * MS;
     cluster.set_zones(zones);
     cluster
 }
@@ -49,7 +50,8 @@ fn check_once(cluster: &mut Cluster, rate: u32, limit: Duration) {
     write_all(cluster, rate);
     let to_machines = copies(cluster, rate, |machine| machine);
     let to_zones = copies(cluster, rate, |machine| cluster.network.machines[machine].zone);
-    let (most, sent) = (cluster.latency(99), cluster.record.copies_of.values().max());
+    let most = cluster.latency(99);
+    let sent = cluster.record.copies_of.values().max();
     let text = format!("{to_machines:.2} and {to_zones:.2} copies, {most:?}, {sent:?} from one");
     println!("{} nodes: {text}", cluster.nodes.len());
     // A round repeats the changes that are on their way.
@@ -111,7 +113,8 @@ fn check_any_loss(new: impl Fn() -> Cluster, victims: &[usize]) {
             cluster.exit(victim)
         }
         write(&mut cluster, &others, 100);
-        let (longest, limit) = (cluster.latency(100), if is_frozen { SECOND } else { 200 * MS });
+        let longest = cluster.latency(100);
+        let limit = if is_frozen { SECOND } else { 200 * MS };
         assert!(longest <= limit, "node {victim}, frozen: {is_frozen}: {longest:?}");
         cluster.advance(6 * SECOND);
         check_once(&mut cluster, 100, 36 * MS);
@@ -214,7 +217,8 @@ fn workers_that_start_together_fetch_a_large_state_once() {
     for (is_killed, is_behind_nat) in [(false, false), (false, true), (true, false)] {
         let mut cluster = plan(2, 6, 2, 1);
         cluster.network.machines[1].is_behind_nat = is_behind_nat;
-        (cluster.network.bandwidth, cluster.network.records) = (500_000, Some(vec![0]));
+        cluster.network.bandwidth = 500_000;
+        cluster.network.records = Some(vec![0]);
         (0..2).for_each(|at| cluster.start(at));
         (0..2_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
         cluster.advance(SECOND);

@@ -29,7 +29,8 @@ const PROCEDURES: [(&str, Procedure); 7] = [
 
 /// Adds a secret, rotates it, and removes it.
 fn change_secrets(site: &mut Site, order: Order) {
-    let (add, remove) = ([(&[1][..], true), (&[1], false)], [(&[2][..], true), (&[], false)]);
+    let add = [(&[1][..], true), (&[1], false)];
+    let remove = [(&[2][..], true), (&[], false)];
     let rotate = [(&[1, 2][..], false), (&[2, 1], false), (&[2], false)];
     for (secrets, accept_unsealed) in [&add[..], &rotate, &remove].concat() {
         let secret = |byte: &u8| Secret::new([*byte; 32]).expect("32 bytes");
@@ -47,7 +48,8 @@ fn raise_limit(site: &mut Site, order: Order) {
 
 /// Starts one machine from an old copy of a data directory.
 fn restore_backup(site: &mut Site, order: Order) {
-    let (key, backup) = (new_key(site), FakeDisk::default());
+    let key = new_key(site);
+    let backup = FakeDisk::default();
     site.set(&key, 8, None);
     let workers = site.cluster.running_on(order[0]);
     open_data_dir(&backup, site.cluster.host(workers[0]).expect("a worker"));
@@ -101,7 +103,8 @@ fn new_key(site: &Site) -> String {
 /// Starts a site whose limits the procedures can cross.
 fn small_site(seed: u64) -> Site {
     let mut site = Site::new(seed);
-    (site.config.limits.value_bytes, site.config.limits.state_bytes) = (60_000, 300_000);
+    site.config.limits.value_bytes = 60_000;
+    site.config.limits.state_bytes = 300_000;
     site.roll_out("lower limits", ORDERS[0]);
     site
 }
@@ -127,7 +130,8 @@ fn procedures_in_any_sequence_keep_all_keys() {
         let mut site = small_site(seed);
         for _ in 0..4 {
             let rng = &mut site.cluster.rng;
-            let (procedure, order) = (rng.usize(..PROCEDURES.len()), rng.usize(..2));
+            let procedure = rng.usize(..PROCEDURES.len());
+            let order = rng.usize(..2);
             run(&mut site, PROCEDURES[procedure], ORDERS[order]);
         }
     });

@@ -154,7 +154,8 @@ impl Node {
         let now = Now { uptime: Duration::ZERO, wall };
         let engine = Engine::new(host.clone(), setup, now).expect("an open host");
         let mailbox = Mailbox::new(host.clone(), engine.reported().clone());
-        (self.is_powered_off, self.ending) = (false, None);
+        self.is_powered_off = false;
+        self.ending = None;
         self.process = Some(Process {
             number,
             started_at,

@@ -38,7 +38,8 @@ impl Cluster {
     pub(super) fn start_visitor(&mut self, at: usize, name: &str, purpose: Purpose) {
         let node = &mut self.nodes[at];
         node.id = [plasmid_core::Host::VISITOR_PREFIX, name.as_bytes()].concat();
-        (node.purpose, node.port) = (purpose, None);
+        node.purpose = purpose;
+        node.port = None;
         self.start(at);
     }
 
@@ -93,7 +94,8 @@ impl Cluster {
 
     /// Waits up to `limit` for `seen`, which covers a write of `key`.
     pub(super) fn wait(&mut self, at: usize, key: &str, seen: WaitSeen, limit: Duration) -> Waited {
-        let (start, key) = (self.now, key.to_owned());
+        let start = self.now;
+        let key = key.to_owned();
         *self.wait_of(at) = Some(Wait { key, seen, result: None });
         self.wake(at);
         let mut pause = Duration::from_micros(200);

@@ -36,7 +36,8 @@ fn check(cluster: &mut Cluster, rate: u32, seconds: u32, hops: u32, copies: f64)
     let sent = write(cluster, &Vec::from_iter(0..count), rate, seconds);
     cluster.converge(SECOND);
     assert_eq!(cluster.record.latencies.len(), (rate * seconds) as usize * (count - 1));
-    let (median, most) = (cluster.latency(50), cluster.latency(99));
+    let median = cluster.latency(50);
+    let most = cluster.latency(99);
     let result = format!("{count} nodes, {rate}/s: {median:?}, 99 % {most:?}, {sent:.2} copies");
     println!("{result}");
     assert!(most <= hops * HOP + SLACK && sent <= copies, "{result}");
@@ -173,7 +174,8 @@ fn the_traffic_of_a_flood_does_not_grow_with_the_keys_that_it_leaves_alone() {
         cluster.bytes_out(&[0, 1]) - before
     };
     for rate in [200, 2_000, 10_000] {
-        let (few, many) = (bytes(0, rate), bytes(20_000, rate));
+        let few = bytes(0, rate);
+        let many = bytes(20_000, rate);
         // A digest of the idle keys has 400 KB.
         assert!(many < few + 200_000, "{few} and {many} bytes at {rate} writes a second");
     }

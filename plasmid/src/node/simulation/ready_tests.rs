@@ -203,7 +203,8 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
 /// takes four seconds to reach the other machine.
 fn with_large_state(seed: u64) -> Cluster {
     let mut cluster = Cluster::switched_off(2, 3, seed);
-    (cluster.network.bandwidth, cluster.network.records) = (500_000, Some(vec![0]));
+    cluster.network.bandwidth = 500_000;
+    cluster.network.records = Some(vec![0]);
     for at in [0, 1] {
         // A node without seeds has another phase on its card.
         if seed.is_multiple_of(2) {
@@ -335,7 +336,8 @@ fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
     cluster.start(1);
     cluster.advance(SECOND);
     cluster.exit(1);
-    (cluster.nodes[1].disk, cluster.nodes[1].disk_time) = (Some(FakeDisk::default()), 3 * SECOND);
+    cluster.nodes[1].disk = Some(FakeDisk::default());
+    cluster.nodes[1].disk_time = 3 * SECOND;
     cluster.start(1);
     assert!(cluster.run_until(20 * SECOND, |cluster| cluster.answer(1).is_some()));
     assert!(cluster.id_of(1).starts_with(b"node-1-") && cluster.has_flag(1, "sale"));

@@ -40,7 +40,8 @@ fn start(cluster: &mut Cluster, at: usize) -> Duration {
 /// Returns two machines with room for `count` nodes each. Only the seed runs, on the second one.
 fn beside_seed(count: usize) -> Cluster {
     let mut cluster = Cluster::switched_off(2, count, 1);
-    (cluster.network.delay, cluster.network.records) = (MS, Some(vec![1]));
+    cluster.network.delay = MS;
+    cluster.network.records = Some(vec![1]);
     start(&mut cluster, count);
     cluster
 }
@@ -96,7 +97,8 @@ fn a_gateway_that_has_called_all_its_siblings_keeps_none_waiting() {
 fn the_ring_of_a_stranger_delays_nobody() {
     let mut cluster = beside_seed(4);
     for at in [2, 3] {
-        (cluster.nodes[at].config.cluster, cluster.nodes[at].seeds) = (b"other".into(), Vec::new());
+        cluster.nodes[at].config.cluster = b"other".into();
+        cluster.nodes[at].seeds = Vec::new();
     }
     let [_, plain, _, time] = [2, 3, 0, 1].map(|at| start(&mut cluster, at));
     assert!(cluster.ring(1).is_some() && cluster.ring(3).is_some());
@@ -163,7 +165,8 @@ fn read_while_nodes_start(seed: u64) {
 #[test]
 fn a_node_that_was_ready_alone_is_in_the_ring_before_its_new_siblings() {
     let mut cluster = Cluster::switched_off(2, 3, 1);
-    (cluster.network.delay, cluster.nodes[2].place.is_preferred) = (MS, true);
+    cluster.network.delay = MS;
+    cluster.nodes[2].place.is_preferred = true;
     let mut cluster = cluster.settle_with([0, 3]);
     cluster.pause(0, 450 * MS);
     [1, 2].into_iter().for_each(|at| cluster.start(at));
@@ -180,7 +183,8 @@ fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_wri
         host(number).shared().set("key", number.to_string()).expect("an open host");
         assert_eq!(host(number + 2).shared().get("key"), Ok(Some(number.to_string().into())));
     }
-    let (writer, id) = (cluster.host(1).expect("a running node"), &cluster.nodes[1].id);
+    let writer = cluster.host(1).expect("a running node");
+    let id = &cluster.nodes[1].id;
     writer.renew().and_then(|_| writer.set("own", "renewed")).expect("an open host");
     assert_eq!(cluster.host(2).expect("a node").get_from(id, "own"), Ok(Some(b"renewed".into())));
     cluster.write_flag(1, "last", 8);
@@ -192,11 +196,13 @@ fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_wri
 #[test]
 fn the_largest_value_outlives_a_writer_that_is_killed_at_once() {
     let mut cluster = machine(3, 1, |_| {});
-    let (key, value) = ("k".repeat(1024), vec![7; 1 << 20]);
+    let key = "k".repeat(1024);
+    let value = vec![7; 1 << 20];
     let writer = cluster.host(1).expect("a running node");
     writer.set(&key, &value).and_then(|_| writer.shared().set("key", &value)).expect("a host");
     cluster.exit(1);
-    let (reader, id) = (cluster.host(2).expect("a running node"), &cluster.nodes[1].id);
+    let reader = cluster.host(2).expect("a running node");
+    let id = &cluster.nodes[1].id;
     assert!(reader.get_from(id, &key) == Ok(Some(value.clone())));
     assert!(reader.shared().get("key") == Ok(Some(value)));
 }
@@ -257,7 +263,8 @@ fn the_ring_outlives_its_gateways_and_a_frozen_one_delays_nobody() {
 #[test]
 fn nodes_without_shared_memory_get_each_push_once() {
     let mut cluster = machine(6, 1, |it| {
-        (it.nodes[0].is_confined, it.nodes[3].place.shares_memory) = (true, false);
+        it.nodes[0].is_confined = true;
+        it.nodes[3].place.shares_memory = false;
     });
     let rings = Vec::from_iter((0..6).filter(|at| cluster.ring(*at).is_some()));
     let (longest, copies) = write(&mut cluster, &[0, 1, 2, 3, 4, 5]);
@@ -307,7 +314,8 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
 fn a_batch_that_fits_into_no_push_arrives_at_once_by_rounds() {
     let mut cluster = machine(40, 1, |_| {});
     for writer in [0, 39] {
-        let (mut batch, value) = (plasmid_core::Batch::new(), vec![7; 600_000]);
+        let mut batch = plasmid_core::Batch::new();
+        let value = vec![7; 600_000];
         batch.set(b"a", &value).set(b"b", &value);
         cluster.host(writer).expect("a running node").commit(&batch).expect("an open host");
         cluster.perform_actions(writer);

@@ -41,7 +41,8 @@ impl Deployment {
     }
 
     pub(super) fn set_flag(&mut self) {
-        let (flag, pod) = (self.new_flag(), self.random_pod());
+        let flag = self.new_flag();
+        let pod = self.random_pod();
         let at = self.start_script(pod);
         self.cluster.write_flag(at, &flag, 8);
         self.confirm_and_exit(at, &flag);
@@ -52,7 +53,8 @@ impl Deployment {
     pub(super) fn delete_flag(&mut self) {
         self.set_flag();
         self.converge();
-        let (flag, pod) = (self.flags.remove(0), self.random_pod());
+        let flag = self.flags.remove(0);
+        let pod = self.random_pod();
         let at = self.start_script(pod);
         expect_write(self.cluster.host(at).expect("a script").shared().delete(&flag));
         self.confirm_and_exit(at, &flag);
@@ -70,7 +72,9 @@ impl Deployment {
 
     /// Runs a script that writes and closes. Its machine can lose the network at any moment.
     pub(super) fn write_and_close(&mut self) {
-        let (flag, len, machine) = (self.new_flag(), self.random_len(), self.free_machine());
+        let flag = self.new_flag();
+        let len = self.random_len();
+        let machine = self.free_machine();
         let at = self.start_script(machine);
         if self.cluster.rng.bool() {
             self.wait_ready(&[at]);
@@ -97,15 +101,19 @@ impl Deployment {
 
     /// Does what `plasmid set` does, beside a member that does not listen.
     pub(super) fn run_command(&mut self) {
-        let (flag, len, pod) = (self.new_flag(), self.random_len(), self.random_pod());
+        let flag = self.new_flag();
+        let len = self.random_len();
+        let pod = self.random_pod();
         let hidden = self.start_process(pod, false);
         self.wait_ready(&[hidden]);
         self.converge();
         self.add_fault();
-        let (machine, all) = (self.free_machine(), self.cluster.rng.bool());
+        let machine = self.free_machine();
+        let all = self.cluster.rng.bool();
         let at = self.start_as(machine, false, |node| {
             node.id = [Host::VISITOR_PREFIX, &node.id].concat();
-            (node.purpose, node.config.limits.value_bytes) = (Purpose::Delivery, 1 << 20);
+            node.purpose = Purpose::Delivery;
+            node.config.limits.value_bytes = 1 << 20;
         });
         self.wait_ready(&[at]);
         self.cluster.write_flag(at, &flag, len);
@@ -127,7 +135,8 @@ impl Deployment {
 
     /// Gives the workers a seed that never answers. They stay ready, also for a newcomer.
     pub(super) fn join_silent_seed(&mut self) {
-        let (machine, workers) = (self.free_machine(), self.cluster.running());
+        let machine = self.free_machine();
+        let workers = self.cluster.running();
         self.cluster.on_machine(machine).for_each(|at| self.cluster.power_off(at));
         workers.iter().for_each(|at| self.cluster.join(*at, machine));
         for pause in [SECOND / 10_000, SECOND] {
@@ -140,8 +149,10 @@ impl Deployment {
     /// Cuts a member off, or stops it. It returns with a flag whose delete all have forgotten, and
     /// with a write that only it has.
     pub(super) fn return_old_state(&mut self) {
-        let (dead, machine) = (self.new_flag(), self.free_machine());
-        let (worker, offline) = (self.cluster.running()[0], format!("offline-{dead}"));
+        let dead = self.new_flag();
+        let machine = self.free_machine();
+        let worker = self.cluster.running()[0];
+        let offline = format!("offline-{dead}");
         self.cluster.set_flag(worker, &dead);
         self.converge();
         let at = self.start_as(machine, true, |node| node.dir = Some(FakeDisk::default()));

@@ -52,8 +52,10 @@ impl Site {
             let node = &mut cluster.nodes[at];
             node.id = format!("worker-{}", cluster.rng.u32(..)).into();
             node.port = Some(FIRST_PORT + (at % cluster.per_machine) as u16);
-            (node.config, node.dir) = (self.config.clone(), self.dir.clone());
-            (node.seeds, node.can_borrow) = (vec![Seed::Name("seeds".into(), ANY_PORT)], true);
+            node.config = self.config.clone();
+            node.dir = self.dir.clone();
+            node.seeds = vec![Seed::Name("seeds".into(), ANY_PORT)];
+            node.can_borrow = true;
             cluster.start(at);
             cluster.advance_randomly(0..50, MS);
             at
@@ -84,7 +86,8 @@ impl Site {
     /// Writes a key on a random worker. It is live unless its TTL is short.
     pub(super) fn set(&mut self, key: &str, len: usize, ttl: Option<Duration>) {
         let at = self.cluster.random_running();
-        let (shared, value) = (self.cluster.host(at).expect("a worker").shared(), vec![7; len]);
+        let shared = self.cluster.host(at).expect("a worker").shared();
+        let value = vec![7; len];
         let written = match ttl {
             Some(ttl) => shared.set_expiring(key, value, ttl),
             None => shared.set(key, value),

@@ -56,7 +56,8 @@ impl Worker {
     /// Starts the process with this `number` on a disk.
     pub(super) fn start(disk: FakeDisk, storage: Storage, number: u64) -> Result<Worker, Error> {
         let process = Process { generation: number, nonce: number, seed: number };
-        let (mut config, fs) = (Config::default(), Arc::new(disk.clone()));
+        let mut config = Config::default();
+        let fs = Arc::new(disk.clone());
         if storage == Storage::ForgetfulDirectory {
             config.remembered = 2;
         }
@@ -96,7 +97,8 @@ impl Worker {
 
     /// The keys and the totals of the host, each with the number of its write.
     pub(super) fn found(&self) -> Writes {
-        let (mut found, totals) = (Writes::new(), self.host.totals("hits/"));
+        let mut found = Writes::new();
+        let totals = self.host.totals("hits/");
         for (key, value) in self.host.shared().entries().expect("no panic") {
             if key.starts_with(b"key") {
                 let number = u64::from_le_bytes(*value.first_chunk().expect("a number"));
@@ -190,7 +192,8 @@ impl Search {
 
     /// Runs random steps, and others within them. The disk works again afterwards.
     pub(super) fn run(&self, steps: usize) {
-        let (search, rarity) = (self.clone(), [8, 40, 200][self.below(3)]);
+        let search = self.clone();
+        let rarity = [8, 40, 200][self.below(3)];
         self.disk.set_hook(Some(Box::new(move || {
             if search.below(rarity) == 0 {
                 search.step();
@@ -313,9 +316,11 @@ impl Search {
 
     /// Starts a process, which must have all saved writes.
     pub(super) fn start(&self) {
-        let (disk, due) = (self.disk.spawn(), self.state().model.saved.clone());
+        let disk = self.disk.spawn();
+        let due = self.state().model.saved.clone();
         self.state().started.push(disk.clone());
-        let (running, most) = (self.running(), self.state().most);
+        let running = self.running();
+        let most = self.state().most;
         self.state().most = most.max(running);
         if self.storage == Storage::StateFile && self.disk.stat(Path::new(DIRECTORY)).is_err() {
             // A program creates the directory, and does not make its name durable.
@@ -341,7 +346,8 @@ impl Search {
                 let has_sibling = !is_disturbed && self.state().idle.iter().any(has_file);
                 assert!(dir.is_some() || !has_sibling, "two hosts have one file");
                 worker.repaired = disturbances;
-                (worker.saved, worker.pulled) = (due, self.state().ring_start);
+                worker.saved = due;
+                worker.pulled = self.state().ring_start;
                 self.state().idle.push(worker);
             }
             Err(error) => {
@@ -389,7 +395,8 @@ impl Search {
 
     /// Sets or deletes a key. Large values make the files be replaced.
     fn write(&self, worker: &mut Worker) {
-        let (key, number) = (format!("key{}", self.below(6)), self.next_number());
+        let key = format!("key{}", self.below(6));
+        let number = self.next_number();
         let value = number.to_le_bytes().repeat([1, 100, 3_000][self.below(3)]);
         let is_delete = self.below(3) == 0;
         // Only a node writes the delete of a key that it lacks. A set in the same moment makes the
@@ -417,7 +424,8 @@ impl Search {
         if !worker.disk.is_alive() {
             return None;
         }
-        let (slot, found) = (worker.slot_of(&name)?, worker.found());
+        let slot = worker.slot_of(&name)?;
+        let found = worker.found();
         let model = &mut self.state().model;
         let adds = model.slots.entry(slot.clone()).or_default();
         let missing = adds.iter().find(|add| !found.contains_key(*add));
@@ -544,6 +552,7 @@ impl Search {
         }
         self.disk.sync_all();
         let model = &mut self.state().model;
-        (model.saved, model.synced) = (writes.clone(), writes);
+        model.saved = writes.clone();
+        model.synced = writes;
     }
 }

@@ -263,7 +263,8 @@ fn a_host_leaves_its_path_to_one_that_has_taken_it_and_returns_when_that_file_is
 #[test]
 fn deleting_keys_helps_workers_that_have_filled_their_volume() {
     with_seeds(6, |seed| {
-        let (disk, mut rng) = (FakeDisk::default(), Rng::with_seed(seed));
+        let disk = FakeDisk::default();
+        let mut rng = Rng::with_seed(seed);
         disk.set_free_bytes(Some(rng.u64(200_000..2_000_000)));
         let start = |number| Worker::start(disk.spawn(), Storage::Directory, number);
         let workers = Vec::from_iter((1..=rng.u64(1..=3)).flat_map(start));
@@ -305,7 +306,8 @@ fn after_a_failed_save_writes_leave_the_disk_to_the_timer() {
     for manners in Manners::ALL {
         let disk = FakeDisk::new(manners, 1);
         let worker = Worker::start(disk.spawn(), Storage::Directory, 1).expect("a start");
-        let (calls, hits) = (|| worker.disk.calls(), worker.host.totals("hits/"));
+        let calls = || worker.disk.calls();
+        let hits = worker.host.totals("hits/");
         let cost_of_hits = |are_stored: bool| {
             let before = calls();
             (0..1_000).for_each(|_| assert_eq!(hits.add("a", 1, DAY).is_ok(), are_stored));

@@ -147,7 +147,8 @@ impl Cluster {
             (_, segment) => side.segments.push_back((arrival, segment)),
         }
         side.is_blocked |= side.is_full();
-        let (at, is_blocked) = (side.at, side.is_blocked);
+        let at = side.at;
+        let is_blocked = side.is_blocked;
         if is_first {
             self.schedule(arrival - self.now, at, Happening::Deliver(socket));
         }
@@ -171,7 +172,9 @@ impl Cluster {
     fn reset(&mut self, socket: Socket) -> Option<(Segment, usize, Option<LinkId>)> {
         let connection = self.connections.get_mut(&socket.0)?;
         let side = &mut connection[socket.1];
-        let (at, id, process) = (side.at, side.id.take(), side.process);
+        let at = side.at;
+        let id = side.id.take();
+        let process = side.process;
         side.segments.clear();
         if connection[1 - socket.1].id.is_none() {
             self.connections.remove(&socket.0);
@@ -223,8 +226,11 @@ impl Cluster {
             !is_loopback && connection[side].ip != self.network.machines[machines[side]].ip
         });
         let [sender, receiver] = connection.get_disjoint_mut([socket.1, 1 - socket.1]).ok()?;
-        let (from, to, id) = (sender.at, receiver.at, receiver.id);
-        let (source, target) = (machines[socket.1], machines[1 - socket.1]);
+        let from = sender.at;
+        let to = receiver.at;
+        let id = receiver.id;
+        let source = machines[socket.1];
+        let target = machines[1 - socket.1];
         if self.network.rejects(source, target) {
             return self.reset(socket);
         }
@@ -254,7 +260,8 @@ impl Cluster {
             return self.reset(socket);
         }
         if !is_lost {
-            (sender.used_at, receiver.used_at) = (self.now, self.now);
+            sender.used_at = self.now;
+            receiver.used_at = self.now;
         }
         if is_lost || !pause.is_zero() {
             let wait = if is_lost { sender.backoff } else { pause };

@@ -39,7 +39,8 @@ impl Truth {
     }
 
     fn can_call(&self, from: usize, to: usize) -> bool {
-        let ((_, source, _), (health, target, listens)) = (self.nodes[from], self.nodes[to]);
+        let (_, source, _) = self.nodes[from];
+        let (health, target, listens) = self.nodes[to];
         let [a, b] = [source, target].map(|machine| &self.network.machines[machine]);
         let is_clean = a.loss.max(b.loss) == 0 && !a.drops_large && !b.drops_large;
         let has_path =

@@ -55,7 +55,8 @@ impl Merge {
     /// resources.
     pub(super) fn all(place: &Directory, host: &Lock) -> Result<Merge, Error> {
         'listing: loop {
-            let (mut merge, mut others) = (Merge::default(), Vec::new());
+            let mut merge = Merge::default();
+            let mut others = Vec::new();
             for path in place.list()? {
                 match merge.open(&*place.fs, &path) {
                     // Its keys have moved, perhaps into a new version of a file that is open here.
@@ -75,7 +76,8 @@ impl Merge {
         own: Option<&Path>,
         host: &Lock,
     ) -> Result<Merge, Error> {
-        let (mut merge, mut others) = (Merge::default(), Vec::new());
+        let mut merge = Merge::default();
+        let mut others = Vec::new();
         for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
             match merge.open(&*place.fs, path) {
                 Ok(Some(other)) if other.is_orphan => others.push(other),
@@ -277,9 +279,11 @@ fn merge_start(
         let frames = Frames::new(file.reader().take(len)).map_err(failed)?;
         frames.map_err(|error| Error::file(Some(path), error))
     };
-    let (mut merge, mut frames) = (persist::Merge::default(), open(max_len)?);
+    let mut merge = persist::Merge::default();
+    let mut frames = open(max_len)?;
     let len = frames.read(|records| merge.survey(records).is_ok()).map_err(failed)?;
-    let (is_whole, mut result) = (frames.damaged_at.is_none(), Ok(()));
+    let is_whole = frames.damaged_at.is_none();
+    let mut result = Ok(());
     // The file of a running process can grow meanwhile.
     let read = open(len as u64)?.read(|records| {
         // The first pass has already counted any invalid record as damage.

@@ -68,7 +68,8 @@ impl FoundSlots {
     /// Deletes the claimed file. Returns its note, if this process may continue that slot.
     pub(super) fn take(self, place: &Directory, host: &Lock) -> Option<Note> {
         let (file, path) = self.free?;
-        let (fs, note) = (&*place.fs, Note::read(&*file));
+        let fs = &*place.fs;
+        let note = Note::read(&*file);
         let note = note.filter(|note| note.may_continue(fs, &*file, has_last_write(host, note)));
         // This fails if a process has ended the slot meanwhile.
         fs.remove(&path).ok()?;

@@ -148,7 +148,8 @@ fn clusters_in_one_directory_stay_apart() {
 #[test]
 fn a_file_is_written_again_if_it_is_overwritten_or_deleted_with_its_directory() {
     let disk = FakeDisk::default();
-    let (worker, backup) = (Worker::start(&disk, 1), first_file(&disk));
+    let worker = Worker::start(&disk, 1);
+    let backup = first_file(&disk);
     worker.set("sale", 2);
     disk.restore(&backup);
     worker.maintain();
@@ -179,8 +180,8 @@ fn a_slot_has_only_one_note_although_its_file_is_moved_or_has_a_hard_link() {
 fn a_damaged_file_is_read_as_far_as_possible_and_kept_and_ends_the_slots() {
     for has_sibling in [false, true] {
         let disk = FakeDisk::default();
-        let (worker, sibling) =
-            (Worker::start(&disk, 1), has_sibling.then(|| Worker::start(&disk, 2)));
+        let worker = Worker::start(&disk, 1);
+        let sibling = has_sibling.then(|| Worker::start(&disk, 2));
         worker.host.totals("hits/").add("alice", 1, MINUTE).expect("room");
         worker.maintain();
         let slot = worker.dir().saving().slot.as_ref().map(|it| it.note.slot);
@@ -191,8 +192,8 @@ fn a_damaged_file_is_read_as_far_as_possible_and_kept_and_ends_the_slots() {
         file.bytes[at] ^= 1;
         disk.restore(&file);
 
-        let (found_earlier, worker) =
-            (sibling.as_ref().map(Worker::maintain), Worker::start(&disk, 3));
+        let found_earlier = sibling.as_ref().map(Worker::maintain);
+        let worker = Worker::start(&disk, 3);
         assert_eq!(Vec::from_iter(worker.keys().into_keys().skip(1)), [b"one", b"six"]);
         assert_ne!(worker.dir().saving().slot.as_ref().map(|it| it.note.slot), slot);
         let kept = format!("{}.damaged", file.path.display());
@@ -230,7 +231,8 @@ fn a_file_that_cannot_be_used_is_a_problem_and_stays() {
 fn a_purge_holds_beside_the_file_of_a_frozen_worker() {
     // In a batch, the host forgets the first deletes before it saves. A power cut can tear a file.
     for (batch_len, torn_end) in [(1, 0), (9, 0), (1, 40)] {
-        let (disk, config) = (FakeDisk::default(), Config { remembered: 2, ..Config::default() });
+        let disk = FakeDisk::default();
+        let config = Config { remembered: 2, ..Config::default() };
         let start = |disk: &FakeDisk, id| {
             Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), id, config.clone())
         };
@@ -263,7 +265,8 @@ fn a_purge_holds_beside_the_file_of_a_frozen_worker() {
 #[test]
 fn a_copy_is_whole_however_long_ago_its_files_were_listed() {
     for manners in [Manners::Linux, Manners::Windows] {
-        let (disk, mut rng) = (FakeDisk::new(manners, 1), Rng::with_seed(1));
+        let disk = FakeDisk::new(manners, 1);
+        let mut rng = Rng::with_seed(1);
         let mut workers = vec![Worker::start(&disk, 1), Worker::start(&disk, 2)];
         let listed = Vec::from_iter(disk.backup().into_iter().map(|file| file.path));
         for id in 3..40 {
@@ -320,7 +323,8 @@ fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() 
 #[test]
 fn no_name_is_used_again_beside_an_earlier_release() {
     let disk = FakeDisk::default();
-    let (worker, first) = (Worker::start(&disk, 1), first_file(&disk).path);
+    let worker = Worker::start(&disk, 1);
+    let first = first_file(&disk).path;
     let path = PathBuf::from(first.to_string_lossy().replace(".keys", "-theirs.keys"));
     disk.restore(&SavedFile { path: path.clone(), bytes: keys_file::header(), modified: None });
     let _theirs = disk.claim(&path).expect("a free file");
@@ -424,7 +428,8 @@ fn peers_can_get_only_one_add_that_the_directory_lacks() {
 
 #[test]
 fn a_loop_of_adds_does_not_overtake_a_waiting_thread() {
-    let (worker, has_added) = (Worker::start(&FakeDisk::default(), 1), AtomicBool::new(false));
+    let worker = Worker::start(&FakeDisk::default(), 1);
+    let has_added = AtomicBool::new(false);
     let dir = worker.dir();
     thread::scope(|scope| {
         let first = dir.lock_adds();

@@ -165,7 +165,8 @@ fn no_value_outlives_its_deadline_because_the_file_was_replaced() {
         now += 10 * MS;
         host.tick(now);
     });
-    let (before, mut round) = (disk.number(), 0);
+    let before = disk.number();
+    let mut round = 0;
     while disk.number() == before {
         let write = |host: &mut Host| {
             host.set(b"k", &[1; 300]).expect("within the limits");

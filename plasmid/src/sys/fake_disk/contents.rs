@@ -50,7 +50,8 @@ impl Contents {
         for (at, former) in self.undo.drain(..).rev() {
             left[at..at + former.len()].copy_from_slice(&former);
         }
-        let (synced, written) = (self.synced_len, self.bytes.len());
+        let synced = self.synced_len;
+        let written = self.bytes.len();
         let some = rng
             .usize(synced.min(written)..=synced.max(written))
             .next_multiple_of(SECTOR)

@@ -145,7 +145,8 @@ impl Volume {
             let used = BTreeSet::from_iter(self.live_files().map(|file| file.number));
             number = (1..).find(|number| !used.contains(number)).expect("a free number");
         }
-        let (contents, now) = (Contents::default(), self.now);
+        let contents = Contents::default();
+        let now = self.now;
         let inode = Inode { kind, contents, number, modified: now, changed: now };
         self.files.insert(key, inode);
         key
@@ -186,7 +187,8 @@ impl Volume {
     pub(super) fn touch(&mut self, file: FileKey) -> &mut Inode {
         let now = self.now;
         let inode = self.inode(file);
-        (inode.modified, inode.changed) = (now, now);
+        inode.modified = now;
+        inode.changed = now;
         inode
     }
 

@@ -125,7 +125,8 @@ impl Segment {
     ) -> Option<Sleep> {
         let readers =
             self.readers.get_or_init(|| self.check("epoll", self.new_poll())).as_deref()?;
-        let (events, no_time) = (&mut [MaybeUninit::uninit()], Timespec::default());
+        let events = &mut [MaybeUninit::uninit()];
+        let no_time = Timespec::default();
         self.check("epoll_pwait", epoll::wait(readers, events, Some(&no_time)))?;
         if has_news() {
             return Some(Sleep::Rung);
@@ -197,7 +198,8 @@ impl Door {
 
     /// Returns the next datagram. Any process of the machine can have sent it.
     pub(crate) fn receive(&self) -> io::Result<Option<Datagram>> {
-        let (mut bytes, mut space) = ([[0; 8]; 2], [MaybeUninit::uninit(); CONTROL_BYTES]);
+        let mut bytes = [[0; 8]; 2];
+        let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
         let mut control = RecvAncillaryBuffer::new(&mut space);
         let parts = &mut [IoSliceMut::new(bytes.as_flattened_mut())];
         let flags =
@@ -234,13 +236,15 @@ mod tests {
     /// A process with too many open files gets the same flag as one that is sent too many.
     #[test]
     fn dropped_descriptors_are_an_error() -> io::Result<()> {
-        let (poll, name) = (mio::Poll::new()?, getrandom::u64()?);
+        let poll = mio::Poll::new()?;
+        let name = getrandom::u64()?;
         let door = Door::open(name, poll.registry(), Token(0))?;
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(32))];
         let descriptors = [door.socket.as_fd(); 32];
         let mut control = SendAncillaryBuffer::new(&mut space);
         control.push(SendAncillaryMessage::ScmRights(&descriptors));
-        let (to, parts) = (address(name)?, [IoSlice::new(&[0; 16])]);
+        let to = address(name)?;
+        let parts = [IoSlice::new(&[0; 16])];
         rustix::net::sendmsg_addr(&*door.socket, &to, &parts, &mut control, SendFlags::empty())?;
         assert!(matches!(door.receive()?, Some((_, Some(Err(_))))));
         Ok(())

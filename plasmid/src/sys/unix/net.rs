@@ -89,8 +89,8 @@ mod tests {
 
     #[test]
     fn later_probes_follow_as_soon_as_the_first() -> io::Result<()> {
-        let (socket, time) =
-            (Socket::new(Domain::IPV4, Type::STREAM, None)?, Duration::from_secs(7));
+        let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+        let time = Duration::from_secs(7);
         socket.set_tcp_keepalive(&keep_alive(time))?;
         assert_eq!((socket.tcp_keepalive_time()?, socket.tcp_keepalive_interval()?), (time, time));
         Ok(())

@@ -47,7 +47,8 @@ fn set(bits: &mut Vec<u64>, at: usize) {
 fn positions(bits: &[u64], first: usize) -> impl Iterator<Item = usize> {
     bits.iter().enumerate().flat_map(move |(at, bits)| {
         read_count::add(1);
-        let (start, mut bits) = (64 * (first + at), *bits);
+        let start = 64 * (first + at);
+        let mut bits = *bits;
         core::iter::from_fn(move || {
             if bits == 0 {
                 return None;

@@ -63,7 +63,8 @@ mod tests {
             ("memory\nring 2", [true, false]),
             ("mapped no", [false, false]),
         ] {
-            let (mut named, text) = (NamedPorts::new(None), format!("at 10.0.0.7:7527\n{lines}"));
+            let mut named = NamedPorts::new(None);
+            let text = format!("at 10.0.0.7:7527\n{lines}");
             named.learn(&Card::parse(text.as_bytes()), true, Duration::ZERO);
             assert_eq!([RESTART / 2, RESTART].map(|now| named.has(7527, now)), is_kept, "{lines}");
             assert!(named.certain().is_empty());

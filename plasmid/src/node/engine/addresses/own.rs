@@ -30,7 +30,8 @@ impl OwnAddresses {
     /// Records the local IP address of a connection. Returns whether the list of addresses changed.
     pub(crate) fn learn(&mut self, ip: IpAddr) -> bool {
         let Some(wildcard) = self.wildcard else { return false };
-        let (ip, port) = (ip.to_canonical(), wildcard.port());
+        let ip = ip.to_canonical();
+        let port = wildcard.port();
         // Peers cannot connect to a link-local address, because they do not know its zone.
         if matches!(ip, IpAddr::V6(ip) if wildcard.is_ipv4() || ip.is_unicast_link_local()) {
             return false;

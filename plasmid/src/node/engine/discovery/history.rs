@@ -174,7 +174,8 @@ impl History {
     /// Records that no other host of this cluster has answered.
     pub(super) fn on_failed(&mut self, address: SocketAddr, outcome: Outcome) {
         let it = self.all.entry(address).or_default();
-        (it.failures, it.outcome) = (it.failures.saturating_add(1), Some(outcome));
+        it.failures = it.failures.saturating_add(1);
+        it.outcome = Some(outcome);
     }
 
     /// Forgets the results for a previous owner of a member's addresses. That can be this node.

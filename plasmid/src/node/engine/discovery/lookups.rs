@@ -107,14 +107,16 @@ impl Lookups {
         }
         let due = self.sources.iter_mut().filter(|(_, it)| it.is_due(is_eager, now));
         let (seed, source) = due.min_by_key(|it| it.1.started_at)?;
-        (source.started_at, source.is_running) = (Some(now), true);
+        source.started_at = Some(now);
+        source.is_running = true;
         Some(seed.clone())
     }
 
     /// Records the result of a lookup. Returns its problem.
     pub(crate) fn finish(&mut self, seed: &Seed, mut found: Found) -> Option<String> {
         let (_, source) = self.sources.iter_mut().find(|(known, _)| known == seed)?;
-        (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
+        source.is_running = false;
+        source.lookups = source.lookups.saturating_add(1);
         // A name server that does not answer proves nothing.
         source.is_known |= !found.seeds.is_empty() || found.is_absent;
         if !found.seeds.is_empty() {

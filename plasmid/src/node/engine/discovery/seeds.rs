@@ -47,7 +47,8 @@ impl Seeds {
 
     /// Chooses the addresses to call, from the results of the calls so far.
     pub(super) fn update(&mut self, history: &History) {
-        let (mut best, mut guesses) = (Vec::new(), Vec::new());
+        let mut best = Vec::new();
+        let mut guesses = Vec::new();
         for &seed in &self.given {
             let lead = if seed.port() == ANY_PORT { self.lead(seed, history) } else { Some(seed) };
             best.push(lead.unwrap_or(first_address(seed)));
@@ -57,7 +58,8 @@ impl Seeds {
                 self.problems.remove(&first_address(seed).to_string());
             }
         }
-        (self.best, self.guesses) = (best, guesses);
+        self.best = best;
+        self.guesses = guesses;
     }
 
     /// Returns the lowest default port of a machine that has this node, or one of its cluster. If a

@@ -108,7 +108,8 @@ impl LayoutPlan {
     }
 
     fn order_relays(&mut self) {
-        let (own, mut spans) = (self.own, Vec::new());
+        let own = self.own;
+        let mut spans = Vec::new();
         let listeners = self.seats.iter().filter(|seat| seat.rank.reach < Reach::Nowhere);
         let mut machines = self.elect(listeners.copied().collect(), MACHINE, &mut spans);
         machines.retain(Seat::is_open);
@@ -140,7 +141,8 @@ impl LayoutPlan {
     /// Returns one gateway for each set of `seats` whose positions differ only in the low `span`
     /// bits. Adds the spans of the groups around this node to `spans`.
     fn elect(&mut self, seats: Vec<Seat>, span: u32, spans: &mut Vec<u32>) -> Vec<Seat> {
-        let (own, mut groups) = (self.own, Vec::new());
+        let own = self.own;
+        let mut groups = Vec::new();
         let places = seats.chunk_by(|a, b| a.position.span(b.position) <= span);
         places.for_each(|place| halve(place, span, &mut groups));
         let mut gateways = Vec::new();
@@ -249,7 +251,8 @@ fn rank(member: &RosterEntry) -> Rank {
         Some(_) if member.is_open => Reach::OtherMachines,
         Some(_) => Reach::Unproven,
     };
-    let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
+    let is_starting = !card.phase.is_settled();
+    let is_ordinary = !card.place.is_preferred;
     // Shared memory of an earlier format counts too: all releases must compute the same ranks.
     let lacks_memory = !card.place.shares_memory && !card.place.has_earlier_ring;
     let is_impaired = card.is_impaired;

@@ -91,7 +91,8 @@ impl Closing {
             // A non-member has no departure to announce, and waits for its writes by itself.
             return Ok(Some(Ending::default()));
         } else {
-            (self.store, self.timeout) = (cx.storage.next_request(), timeout);
+            self.store = cx.storage.next_request();
+            self.timeout = timeout;
             let is_leaving = timeout.is_none() && !cx.storage.has_file();
             let is_sender = is_leaving && cx.host.read(plasmid_core::Host::has_messages)?;
             if is_sender {
@@ -151,7 +152,8 @@ impl Closing {
 
     /// Switches to `state`, and asks to be polled again at once.
     fn enter(&mut self, state: ClosingState, cx: &Context) {
-        (self.state, self.next_at) = (state, Some(cx.now));
+        self.state = state;
+        self.next_at = Some(cx.now);
     }
 }
 

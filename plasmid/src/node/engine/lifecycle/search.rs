@@ -117,7 +117,8 @@ impl Search {
         // Siblings that start together can meet before their programs have called `join`.
         let has_served = self.has_met_peer() && cx.now >= MAX_SEARCH;
         if !join.has_told_ready && !has_served && !self.has_synced() {
-            (self.started_at, self.rounds) = (cx.now, BTreeMap::new());
+            self.started_at = cx.now;
+            self.rounds = BTreeMap::new();
             self.set_phase(Phase::Starting, cx);
         }
     }
@@ -242,7 +243,8 @@ impl Search {
         self.progress.has_state |= self.has_synced();
         self.progress.is_loading = !phase.is_settled() && self.expects_state(discovery, cx);
         self.progress.is_rejected = !phase.is_settled() && discovery.is_rejected();
-        (self.progress.is_joined, self.progress.waits_for) = (is_joined, waits_for);
+        self.progress.is_joined = is_joined;
+        self.progress.waits_for = waits_for;
         Ok(())
     }
 
@@ -345,7 +347,8 @@ fn is_settled(link: &Link, roster: &Roster) -> bool {
 
 /// The connection to the oldest sibling that fetches the state, if it is older than this node.
 fn fetcher<'a>(cx: &Context<'a>) -> Option<&'a Link> {
-    let (own, links) = (cx.roster.own()?, cx.links.iter().filter(|it| it.notice.is_some()));
+    let own = cx.roster.own()?;
+    let links = cx.links.iter().filter(|it| it.notice.is_some());
     let peers = links.filter_map(|link| Some((cx.roster.get(link.tag()?)?, link)));
     let fetchers = peers.filter(|(it, _)| it.card.is_fetching && it.is_sibling);
     let (oldest, link) = fetchers.min_by_key(|(it, _)| it.generation)?;

@@ -355,7 +355,8 @@ impl Link {
 
     const fn ask(&mut self, now: Duration) {
         if !self.is_waiting {
-            (self.asked_at, self.is_waiting) = (now, true);
+            self.asked_at = now;
+            self.is_waiting = true;
         }
     }
 
@@ -366,7 +367,8 @@ impl Link {
         bytes: &[u8],
         now: Duration,
     ) -> (Arrivals, Result<(), CloseReason>) {
-        let (message_bytes, is_new) = (self.message_bytes(now), self.rounds() == 0);
+        let message_bytes = self.message_bytes(now);
+        let is_new = self.rounds() == 0;
         let backlog_bytes = self.backlog_bytes(now);
         if let Some(pusher) = self.endpoint.pusher_mut() {
             pusher.set_message_bytes(message_bytes);
@@ -547,7 +549,8 @@ impl Link {
             self.bulk_pushed_at = Some(now);
         }
         if !round.is_empty() {
-            (self.message_at, self.message_len) = (now, round.len());
+            self.message_at = now;
+            self.message_len = round.len();
             bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };
         }
         if !bytes.is_empty() {

@@ -67,7 +67,8 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
     };
     let own = roster.position();
     let mut open = BinaryHeap::from_iter(hears.filter_map(|to| line(own, to)));
-    let (mut is_covered, mut bypassed) = (vec![false; roster.members().len()], Vec::new());
+    let mut is_covered = vec![false; roster.members().len()];
+    let mut bypassed = Vec::new();
     while let Some(Reverse(Line { from, to: index, .. })) = open.pop() {
         let member = &roster.members()[index];
         if std::mem::replace(&mut is_covered[index], true) {
@@ -94,7 +95,8 @@ impl Reports {
     /// Collects the reports of the members that are up. Silence counts only if the reporter
     /// `is_covered`, because any other one may be deaf itself.
     pub(super) fn new(roster: &Roster, is_covered: impl Fn(&RosterEntry) -> bool) -> Self {
-        let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
+        let mut causes = BTreeMap::new();
+        let mut lost = BTreeMap::new();
         let mut add = |incarnation: Tag, cause: Cause| {
             let strongest = causes.entry(incarnation).or_insert(cause);
             *strongest = cause.max(*strongest);

@@ -173,7 +173,8 @@ mod tests {
     fn each_case_has_the_deadline_of_its_row() {
         let refused = |is_confirmed| CallResult::Refused { round_trip: ms(20), is_confirmed };
         let calls = [CallResult::Accepted, CallResult::Unanswered, refused(false), refused(true)];
-        let (covered, uncovered) = (case(Covered, REFUSED), case(Uncovered, REFUSED));
+        let covered = case(Covered, REFUSED);
+        let uncovered = case(Uncovered, REFUSED);
         for (case, expected) in [
             (case(Uncovered, Stage::Silent), [7500; 4]),
             (case(Uncovered, CLOSED), [7500, 2100, 2100, 2100]),

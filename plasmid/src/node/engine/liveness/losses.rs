@@ -112,7 +112,8 @@ impl Losses {
     /// Records that a new connection with a member has completed its first round of gossip.
     pub(super) fn on_linked(&mut self, member: Tag, link: &Link, now: Duration) {
         let path = self.path(member);
-        (path.linked_at, path.ip) = (now, Some(link.ends.remote.ip()));
+        path.linked_at = now;
+        path.ip = Some(link.ends.remote.ip());
         if link.is_outbound() {
             path.blocked_since = None;
         }
@@ -131,7 +132,8 @@ impl Losses {
     /// Records that some program has accepted a call at the member's address.
     pub(super) fn on_accepted(&mut self, member: Tag) {
         let trouble = &mut self.path(member).trouble;
-        (trouble.is_accepted, trouble.refusal) = (true, None);
+        trouble.is_accepted = true;
+        trouble.refusal = None;
     }
 
     /// Records that a member has closed its last connection.
@@ -151,7 +153,8 @@ impl Losses {
         is_expected: bool,
         cx: &mut Context,
     ) {
-        let (now, was_late) = (cx.now, cx.health.is_late(link.id));
+        let now = cx.now;
+        let was_late = cx.health.is_late(link.id);
         if was_late && !link.ends.is_local() {
             self.cut_at = Some(now);
         }

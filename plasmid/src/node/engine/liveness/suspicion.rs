@@ -130,7 +130,8 @@ impl Suspicion {
         }
         let coverage = if evidence.is_covered { Coverage::Covered } else { Coverage::Uncovered };
         if coverage != self.coverage {
-            (self.coverage, self.coverage_at) = (coverage, now);
+            self.coverage = coverage;
+            self.coverage_at = now;
         }
         if evidence.reported.is_some() {
             self.unreported_at = None;

@@ -102,8 +102,8 @@ impl Suspicions {
         let mut due = Vec::new();
         let mut running = 0;
         let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
-        let (unseen, vouched) =
-            (LazyCell::new(|| machines_with_unseen_deaths(facts, cx)), chain.vouched());
+        let unseen = LazyCell::new(|| machines_with_unseen_deaths(facts, cx));
+        let vouched = chain.vouched();
         // Excuse starting nodes: their cards stay on their machine while it fetches the state.
         let starting =
             roster.up().filter(|it| it.card.phase == Phase::Starting && chain.covers(it));
@@ -114,7 +114,8 @@ impl Suspicions {
             // Perhaps no node pings an earlier release or a plain host, so any sign of life counts.
             let is_recent = !member.takes_part()
                 && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
-            let (is_covered, reported) = (chain.covers(member), facts.reports.about(member));
+            let is_covered = chain.covers(member);
+            let reported = facts.reports.about(member);
             let is_vouched = vouched.contains(&member.incarnation);
             let mut suspicion = before.remove(&member.tag);
             if let Some(it) = &mut suspicion {
@@ -190,7 +191,8 @@ fn hears_only_its_machine(member: &RosterEntry, roster: &Roster) -> bool {
 /// The machines on which processes can have ended unnoticed: those of the members whose connections
 /// were closed, and of the members that a killed process used to ping.
 fn machines_with_unseen_deaths(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
-    let (mut machines, has_recent_kill) = (BTreeSet::new(), facts.losses.has_recent_kill(cx.now));
+    let mut machines = BTreeSet::new();
+    let has_recent_kill = facts.losses.has_recent_kill(cx.now);
     for member in cx.roster.members().iter().filter(|it| it.is_up() || has_recent_kill) {
         let trouble = facts.losses.of(member.tag);
         let own = trouble.loss_of(member.incarnation, cx.now).map(|loss| loss.cause);

@@ -52,7 +52,8 @@ impl Transfer {
     pub(super) fn add(&mut self, lines: Vec<(u64, u64)>, cx: &Context) {
         let deadline = |left| cx.now.saturating_add(Duration::from_millis(left));
         self.deadlines.extend(lines.into_iter().map(|(tag, left)| (Tag(tag), deadline(left))));
-        (self.is_new, self.expires_at) = (!cx.phase.is_settled(), cx.now + AFTER_CLOSED);
+        self.is_new = !cx.phase.is_settled();
+        self.expires_at = cx.now + AFTER_CLOSED;
     }
 
     /// Returns the peers' opinions of the members whose cards have arrived. Earlier releases send

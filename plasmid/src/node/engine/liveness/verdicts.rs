@@ -74,7 +74,8 @@ impl Verdicts {
     }
 
     pub(super) fn add(&mut self, member: &RosterEntry, report: Option<Cause>, now: Duration) {
-        let (incarnation, number) = (member.incarnation, member.card.liveness.incarnation);
+        let incarnation = member.incarnation;
+        let number = member.card.liveness.incarnation;
         let verdict = Verdict { at: now, incarnation, number, report, ..Verdict::default() };
         self.all.insert(member.tag, Verdict { list_at: now, is_asked: true, ..verdict });
     }
@@ -117,12 +118,13 @@ impl Verdicts {
         let is_reconnecting =
             facts.losses.reconnects_until().is_some_and(|at| !deadline.is_due(at));
         let uses_network = has_remote_link || is_reconnecting;
-        let (vouched, has_earlier) =
-            (chain.vouched(), roster.up().any(RosterEntry::is_earlier_node));
+        let vouched = chain.vouched();
+        let has_earlier = roster.up().any(RosterEntry::is_earlier_node);
         let delay = times::URGENT_STAGGER.mul_f64(facts.stagger);
         self.all.retain(|tag, verdict| {
             let Some(member) = roster.get(*tag) else { return false };
-            let (is_covered, patience) = (chain.covers(member), times::patience(member.timeout()));
+            let is_covered = chain.covers(member);
+            let patience = times::patience(member.timeout());
             let direct = proof(*tag, verdict.at.max(now.saturating_sub(patience)));
             if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;

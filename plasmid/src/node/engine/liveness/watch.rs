@@ -88,7 +88,8 @@ impl WatchedMembers {
         deadline: &mut Deadline,
         cx: &mut Context,
     ) -> Vec<(Tag, Cause)> {
-        let (own, mut lost) = (own_patience(cx.roster), Vec::new());
+        let own = own_patience(cx.roster);
+        let mut lost = Vec::new();
         for (all, takes_pings) in [(&mut self.watched, false), (&mut self.watchers, true)] {
             all.retain(|&tag, watched| {
                 let Trouble { loss, broken_at, .. } = losses.of(tag);
@@ -97,7 +98,8 @@ impl WatchedMembers {
                     (Some(Loss { cause: Cause::Refused, at, .. }), _) => (None, at),
                     (Some(Loss { at, .. }), _) => (Some(at), at + times::PROMPT),
                     (None, Some(at)) => {
-                        let (at, patience) = (at.max(watched.since), patience(tag, cx.roster));
+                        let at = at.max(watched.since);
+                        let patience = patience(tag, cx.roster);
                         let late = cx.health.patience(Some(tag)) + times::BURST;
                         // A node with a short timeout must soon find somebody who hears it.
                         let early = (own < patience).then(|| at + own);
@@ -130,7 +132,8 @@ impl WatchedMembers {
         deadline: &mut Deadline,
         cx: &mut Context<'a>,
     ) -> Chain<'a> {
-        let (roster, mut chain) = (cx.roster, Chain::new(cx.roster));
+        let roster = cx.roster;
+        let mut chain = Chain::new(cx.roster);
         if !deadline.is_due(cx.health.local().awake_at) {
             return chain;
         }

@@ -83,7 +83,8 @@ impl RosterEntry {
     /// Updates this entry from the host's copy. Returns whether the card's `place` has changed.
     fn update(&mut self, copy: &Participant<'_>, revision: u64, now: Duration) -> bool {
         if std::mem::replace(&mut self.state, copy.member_state()) != self.state {
-            (self.state_at, self.revision) = (now, revision);
+            self.state_at = now;
+            self.revision = revision;
         }
         self.heard_at = copy.last_heard().map_or(self.heard_at, |age| now.saturating_sub(age));
         self.is_heard = copy.last_heard().is_some();
@@ -236,14 +237,16 @@ impl Roster {
 
     /// Reads the members from the host.
     pub(super) fn scan(&mut self, host: &Host, place: &Place, now: Duration) {
-        let (view, revision) = (host.view(), self.revision + 1);
+        let view = host.view();
+        let revision = self.revision + 1;
         let all = view.participants();
         let evicted = all.iter().filter(|copy| copy.status() == Status::Evicted);
         let evicted =
             evicted.filter_map(|it| self.with_id(it.id())).filter(|it| !it.card.is_stopped);
         self.evicted = evicted.flat_map(|member| &member.addresses).copied().collect();
         let mut before = std::mem::take(&mut self.members).into_iter().peekable();
-        let (mut own, mut has_new) = (self.own.take(), false);
+        let mut own = self.own.take();
+        let mut has_new = false;
         for copy in all.iter().filter(|copy| copy.status() == Status::Present) {
             while before.next_if(|member| *member.id < *copy.id()).is_some() {
                 has_new = true;
@@ -268,11 +271,12 @@ impl Roster {
         }
         has_new |= self.ring.len() != self.members.len() || self.short != view.short_id(view.id());
         if has_new || self.members.iter().any(|member| member.revision == revision) {
-            (self.revision, self.up_count) = (revision, self.up().count());
+            self.up_count = self.up().count();
+            self.revision = revision;
         }
         if has_new {
-            (self.short, self.tag) =
-                (view.short_id(view.id()), Tag::of(view.id(), view.generation()));
+            self.short = view.short_id(view.id());
+            self.tag = Tag::of(view.id(), view.generation());
             self.tags = self.sorted_by(|member| member.tag);
             self.shorts = self.sorted_by(|member| member.short);
             self.locate(place);

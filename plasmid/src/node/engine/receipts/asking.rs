@@ -88,11 +88,13 @@ impl Asking {
         }
         let mut question = Question::default();
         question.number = self.last.as_ref().map_or(1, |last| last.number + 1);
-        (question.wants_round, question.wants_store) = (wish.wants_round, wish.wants_store);
+        question.wants_round = wish.wants_round;
+        question.wants_store = wish.wants_store;
         question.members.clone_from(&wish.members);
         wish.ticket = position.ticket;
         self.last = Some(Asked { number: question.number, wish, position, held });
-        (self.state, self.has_compared) = (AskingState::AwaitsReceipt, false);
+        self.state = AskingState::AwaitsReceipt;
+        self.has_compared = false;
         Some(question)
     }
 
@@ -111,7 +113,8 @@ impl Asking {
     }
 
     pub(super) const fn on_round_requested(&mut self) {
-        (self.state, self.has_compared) = (AskingState::Differs, false);
+        self.state = AskingState::Differs;
+        self.has_compared = false;
     }
 
     pub(super) const fn on_round_completed(&mut self) {

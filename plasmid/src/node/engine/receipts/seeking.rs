@@ -85,8 +85,8 @@ impl SeekingPlan {
                 (confirmations.missing_machines, Origin::Beyond(&confirmations.machines)),
             ];
             for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
-                let (need, mut links) =
-                    (ConfirmationNeed { goal, age, count, from }, Vec::from_iter(links.clone()));
+                let need = ConfirmationNeed { goal, age, count, from };
+                let mut links = Vec::from_iter(links.clone());
                 links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
             }
@@ -113,7 +113,8 @@ impl SeekingPlan {
         };
         let is_sibling = |id: &[u8]| roster.with_id(id).is_some_and(|it| it.is_sibling);
         let mut ask = |link: &Link, members| {
-            let (ticket, wants_store) = (goal.ticket, goal.wants_store);
+            let ticket = goal.ticket;
+            let wants_store = goal.wants_store;
             let wants_round = goal.version.is_none() || factor > 1;
             let wish = Wish { ticket, wants_round, wants_store, members };
             self.wishes.entry(link.id).or_default().add(wish);

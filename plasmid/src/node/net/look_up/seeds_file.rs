@@ -91,7 +91,8 @@ fn parse(text: &str, path: &Path, allows_remote: bool) -> Found {
     let mut seeds = Vec::new();
     let mut known = HashSet::new();
     let mut names = 0;
-    let (mut problems, mut untold) = (Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut untold = Vec::new();
     for (line, number) in lines(text).zip(1_usize..) {
         for entry in entries(line) {
             let problem = match parser.entry(entry) {

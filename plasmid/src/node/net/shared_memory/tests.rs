@@ -50,7 +50,8 @@ fn mapped(event: Option<EngineEvent<'_>>) -> Option<(Memory, Invitation)> {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn siblings_share_the_words_and_the_bells_until_they_leave() {
-    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let mut owner = Process::new();
+    let mut guest = Process::new();
     let (memory, invitation) = owner.step(RingStep::Create { is_forced: true }).expect("memory");
     let copy = guest.join(&mut owner, invitation).expect("the same memory");
     memory[RING_BYTES / 8 - 1].store(7, Relaxed);
@@ -66,7 +67,8 @@ fn siblings_share_the_words_and_the_bells_until_they_leave() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn both_ends_need_the_numbers_of_the_invitation() {
-    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let mut owner = Process::new();
+    let mut guest = Process::new();
     let Invitation { ring, door, password, .. } =
         owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
     assert!(guest.join(&mut owner, Invitation::new(ring, door, !password)).is_none());
@@ -79,8 +81,8 @@ fn both_ends_need_the_numbers_of_the_invitation() {
 fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_user() {
     let start =
         || Process(SharedMemory::new(std::process::id().into()), Poll::new().expect("a poll"));
-    let ([mut owner, mut guest, mut other], create) =
-        ([start(), start(), start()], |is_forced| RingStep::Create { is_forced });
+    let [mut owner, mut guest, mut other] = [start(), start(), start()];
+    let create = |is_forced| RingStep::Create { is_forced };
     let invitation = owner.step(create(false)).expect("memory").1;
     assert!(guest.join(&mut owner, invitation).is_some());
     drop(owner);
@@ -92,7 +94,8 @@ fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_use
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn a_full_door_and_an_answer_without_memory_are_reported() {
-    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let mut owner = Process::new();
+    let mut guest = Process::new();
     let invitation = owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
     let event =
         (0..100_000).find_map(|_| guest.0.perform(RingStep::Join(invitation), guest.1.registry()));

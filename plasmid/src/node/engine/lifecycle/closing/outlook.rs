@@ -117,7 +117,8 @@ impl Outlook {
         view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let (storage, has_survivor) = (cx.storage, self.survivor.is_some());
+        let storage = cx.storage;
+        let has_survivor = self.survivor.is_some();
         // Writes that are on disk are not at risk, unless peers refuse them.
         let loss = if !self.is_confirmed && !self.objections.is_empty() {
             Some(self.objections.join("; "))
