@@ -3,8 +3,8 @@
 //!
 //! * [`protocol`] takes a message through its steps, and [`parts`] tells the other parts of each.
 //! * [`order`] has the other calls that go through several parts, such as a tick.
-//! * [`own_map`], [`shared_map`], [`messages`], [`totals`], [`feed`] and [`warnings`] have the
-//!   public methods of one part each, and [`basics`] has the rest.
+//! * [`own_map`], [`shared_map`], [`messages`], [`totals`] and [`feed`] have the public methods of
+//!   one part each, and [`basics`] has the rest.
 
 // The documentation of `Host` lists its methods in the order of these modules.
 mod basics;
@@ -20,7 +20,6 @@ pub(crate) mod refused;
 pub(crate) mod steps;
 mod totals;
 mod unheard;
-mod warnings;
 
 use core::fmt;
 
@@ -49,8 +48,8 @@ pub struct Host {
     pub(crate) messages: Messages,
     pub(crate) totals: Totals,
     unheard: Unheard,
-    checks: Checks,
-    warnings: WarningQueue,
+    pub(crate) checks: Checks,
+    pub(crate) warnings: WarningQueue,
     /// Whether the networking layer is still looking for the first other members of the cluster.
     pub(crate) is_searching: bool,
     /// Whether the host was closed, and its gossiper only hands over its last changes.

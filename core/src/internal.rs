@@ -22,13 +22,15 @@ use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
 use crate::messages::envelope::ShutdownStage;
 use crate::persist::StoredCopies;
+use crate::round::Excess;
 use crate::round::flow::Flow;
-use crate::round::terms::Terms;
+use crate::round::terms::{StreamTerms, Terms};
 use crate::seal::Secret;
 use crate::shared::key::SharedKey;
 use crate::state::view::View;
 use crate::stream::{Exchange, Stream};
 use crate::visitors;
+use crate::warnings::checks::{self, HostParts};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
@@ -240,6 +242,50 @@ impl Host {
         version > self.data.own().max_version && self.data.state.shared().could_be_shared(version)
     }
 
+    // Warnings.
+
+    /// Adds a warning for the program, unless the last one about its subject is too recent.
+    pub fn add_warning(&mut self, warning: Warning) {
+        self.warnings.add(warning, self.data.state.env.elapsed_ms);
+    }
+
+    /// Takes the next warning of a host without a node.
+    pub fn take_warning(&mut self) -> Option<Warning> {
+        // A new warning would replace a waiting one, whose count would then be lost.
+        if self.warnings.is_empty() {
+            self.run_checks();
+        }
+        self.warnings.take()
+    }
+
+    /// Takes the texts of all warnings, including those that only a node gives.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        let mut warnings = self.warnings.take_all();
+        self.checks.run_for_node(&self.data.state, &mut self.warnings);
+        self.run_checks();
+        warnings.extend(self.warnings.take_all());
+        warnings.iter().map(Warning::to_string).collect()
+    }
+
+    /// Returns a warning about the limit that has last made the host skip an update. Returns `None`
+    /// if that has not happened since the last call.
+    pub fn take_excess_warning(&mut self) -> Option<Warning> {
+        let Excess { limit, id, is_shared } = self.reconciler.take_excess()?;
+        Some(Warning::Excess { limit, id: id.into(), is_shared })
+    }
+
+    /// Describes the shared values that are *set aside*, if any: old values that this host keeps
+    /// but hides, because the cluster has deleted or replaced them.
+    pub fn set_aside_problem(&self) -> Option<String> {
+        checks::set_aside(&self.data.state).as_ref().map(Warning::to_string)
+    }
+
+    fn run_checks(&mut self) {
+        let parts =
+            HostParts { state: &self.data.state, identity: &self.identity, totals: &self.totals };
+        self.checks.run(parts, &mut self.warnings);
+    }
+
     // Warnings as texts. Released versions of the crate `plasmid` call these.
 
     /// The text of [`take_warning`](Host::take_warning).
@@ -367,6 +413,15 @@ impl Participant<'_> {
 
 #[doc(hidden)]
 impl Stream {
+    /// Like `receive_with`, for a host with errors of its own.
+    pub fn receive_through<E: HostError>(
+        &mut self,
+        bytes: &[u8],
+        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
+    ) -> Result<(), E> {
+        self.end.receive(bytes, respond)
+    }
+
     /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must
     /// [accept](crate::Config::accept_unsealed) the answers.
     pub const fn unseal(&mut self) {
@@ -412,6 +467,15 @@ impl Stream {
 
 #[doc(hidden)]
 impl Exchange {
+    /// Like `receive_with`, for a host with errors of its own.
+    pub fn receive_through<E: HostError>(
+        &mut self,
+        bytes: &[u8],
+        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
+    ) -> Result<(), E> {
+        self.end.receive(bytes, respond)
+    }
+
     /// The number of rounds that were cut short.
     pub const fn cut_rounds(&self) -> u64 {
         self.end.cut_rounds

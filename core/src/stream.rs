@@ -25,7 +25,7 @@ pub(crate) mod pusher;
 use alloc::vec::Vec;
 use core::convert::Infallible;
 
-use crate::error::{Error, HostError};
+use crate::error::Error;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::terms::StreamTerms;
@@ -180,16 +180,6 @@ impl Stream {
         self.end.receive(bytes, respond)
     }
 
-    /// Like [`receive_with`](Self::receive_with), for a host with errors of its own.
-    #[doc(hidden)]
-    pub fn receive_through<E: HostError>(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
-    ) -> Result<(), E> {
-        self.end.receive(bytes, respond)
-    }
-
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
@@ -274,16 +264,6 @@ impl Exchange {
         bytes: &[u8],
         respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
     ) -> Result<(), Error> {
-        self.end.receive(bytes, respond)
-    }
-
-    /// Like [`receive_with`](Self::receive_with), for a host with errors of its own.
-    #[doc(hidden)]
-    pub fn receive_through<E: HostError>(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
-    ) -> Result<(), E> {
         self.end.receive(bytes, respond)
     }
 

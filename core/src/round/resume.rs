@@ -2,8 +2,8 @@
 //!
 //! A truncated message reports a short id below which no updates were omitted. The receiver
 //! requests the rest from there. A round thus makes one pass over all short ids, and the receiver
-//! stores only its [`ResumePoint`]. The sender's [`RoundProgress`] decides whether it may send the rest in
-//! any order.
+//! stores only its [`ResumePoint`]. The sender's [`RoundProgress`] decides whether it may send
+//! the rest in any order.
 
 use crate::round::compare::Missing;
 use crate::state::held::Held;

@@ -161,7 +161,7 @@ impl Endpoint {
 
     /// Passes each complete message to `respond` and queues the answer. After an error, every later
     /// call returns the same error.
-    pub(super) fn receive<E: HostError>(
+    pub(crate) fn receive<E: HostError>(
         &mut self,
         bytes: &[u8],
         respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,

@@ -9,7 +9,6 @@ use core::time::Duration;
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
 /// Allows one message a minute for each subject.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Throttle {
     /// The time of the last message of each recent subject.

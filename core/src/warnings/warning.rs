@@ -12,9 +12,9 @@ use crate::shared::refusal::Refusal;
 ///
 /// A `count` is the number of cases since the last such warning, and the other fields describe the
 /// last case. A `location` is "on this machine", or "at" and an address.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[allow(missing_docs, reason = "the text of each variant explains its fields")]
 pub enum Warning {
     // Of every host.
     /// Another process uses this host's id.

@@ -116,7 +116,7 @@ impl Segment {
     }
 
     /// Forgets the earlier rings of the bell, and asks `has_news`. If that says no, blocks until
-    /// the bell rings, `pipe` is readable, or `timeout` passes. Returns `None` if a system call fails.
+    /// the bell rings, `pipe` is readable, or `timeout` passes. Returns `None` after an error.
     pub(crate) fn sleep(
         &self,
         pipe: &Pipe,

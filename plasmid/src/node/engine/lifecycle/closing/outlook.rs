@@ -1,5 +1,5 @@
-//! Where a closing node stands: what it can expect of its [`PeerOutlook`], and what is at [`Stake`]. A
-//! peer *confirms* by answering that it holds this node's state.
+//! Where a closing node stands: what it can expect of its peers, and what is at [`Stake`]. A peer
+//! *confirms* by answering that it holds this node's state.
 
 use plasmid_core::{MemberState, Status};
 
