@@ -67,9 +67,8 @@ def test_a_forked_child_can_only_read_the_host_of_its_parent(path: Path, storage
         if option is durable:
             with pytest.raises(plasmid.InUseError):
                 Host("parent", state=durable)
-            assert str(path) in open_files()
-            del host, stream
             assert str(path) not in open_files()
+            del host, stream
 
     assert in_child(child) == 0
     assert {file: file.read_bytes() for file in files} == files

@@ -8,6 +8,7 @@ A test that only a busy machine fails belongs in races.py.
 REPOSITORY = "checks the repository, not the interface"
 PRIVATE = "uses a private name"
 BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
+OPEN_FILE = "pins that a forked child has its parent's state file open until it frees the host"
 
 # These files of 737c5e8 take a minute each, and the newest release has the same checks.
 SUPERSEDED = ["js/test/memory.test.js", "tests/c/node_starts.c"]
@@ -28,6 +29,8 @@ PYTHON = {
     "test_log.py::test_a_file_that_fails_is_reported": (
         "pins a loss: a host whose directory was deleted fails, instead of writing its file again"
     ),
+    "test_processes.py::test_a_forked_child_can_only_read_the_host_of_its_parent[in a f": OPEN_FILE,
+    "test_processes.py::test_a_forked_child_can_only_read_the_host_of_its_parent[relax": OPEN_FILE,
     "test_recordings.py": BYTES,
 }
 

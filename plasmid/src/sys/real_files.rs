@@ -41,10 +41,6 @@ impl FileSystem for RealFiles {
             (_, Some(model)) => files::copy_owner(&model, &file)?,
             (_, None) => {}
         }
-        // Nobody locks such files (state and address files), so a forked child may keep them open.
-        if matches!(rights, Rights::Like(_)) {
-            return Ok(HeldFile::with(Owned::left_on_fork(file)));
-        }
         Ok(HeldFile::boxed(file))
     }
 
@@ -155,11 +151,7 @@ struct HeldFile {
 
 impl HeldFile {
     fn boxed(file: fs::File) -> File {
-        HeldFile::with(Owned::closed_on_fork(file))
-    }
-
-    fn with(file: Owned<fs::File>) -> File {
-        Box::new(HeldFile { file, process: std::process::id() })
+        Box::new(HeldFile { file: Owned::closed_on_fork(file), process: std::process::id() })
     }
 
     fn file(&self) -> io::Result<&fs::File> {

@@ -1,4 +1,4 @@
-//! The descriptors that the child of a fork must close: the sockets of nodes, and lock files.
+//! The descriptors that the child of a fork must close: the sockets of nodes, and all files.
 
 pub(crate) use std::os::fd::AsRawFd as Descriptor;
 use std::os::fd::RawFd;
