@@ -14,14 +14,14 @@ use crate::tickets::Tickets;
 /// The time between two checks of a wait that has no descriptor.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The event loop of this thread's greenlets: a `plasmid._green.Hub`.
+/// The event loop of this thread's greenlets: a `plasmid._loops.green.Hub`.
 pub(crate) struct Hub<'py>(Bound<'py, PyAny>);
 
 impl<'py> Hub<'py> {
     /// Returns `None` if a native wait in this thread holds up no greenlet.
     pub(crate) fn current(py: Python<'py>) -> PyResult<Option<Self>> {
         static FIND: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-        let hub = FIND.import(py, "plasmid._green", "find_hub")?.call0()?;
+        let hub = FIND.import(py, "plasmid._loops.green", "find_hub")?.call0()?;
         Ok((!hub.is_none()).then_some(Hub(hub)))
     }
 

@@ -1,5 +1,7 @@
 //! The wait for a host to change.
 
+use std::sync::{Mutex, PoisonError};
+
 use pyo3::prelude::*;
 
 use crate::duration::Seconds;
@@ -15,12 +17,14 @@ pub(crate) struct News {
     /// Keeps the host open. Dropping the last `HostHandle` closes the host, with the GIL released.
     host: HostHandle,
     pub(crate) news: plasmid::News,
+    /// Keeps the descriptor of the event loop open between two waits.
+    tickets: Mutex<Option<Py<Tickets>>>,
 }
 
 impl News {
     pub(crate) fn of(host: HostHandle) -> Result<Self, CallError> {
         let news = catch_panic(|| Ok(host.inner().news()?))?;
-        Ok(News { host, news })
+        Ok(News { host, news, tickets: Mutex::default() })
     }
 }
 
@@ -37,8 +41,9 @@ impl News {
     }
 
     /// Post `number` once, as soon as the host has new changes.
-    fn post_when_signalled(&self, py: Python<'_>, tickets: &Tickets, number: u64) {
-        let waker = tickets.0.waker(number);
+    fn post_when_signalled(&self, py: Python<'_>, tickets: Py<Tickets>, number: u64) {
+        let waker = tickets.get().0.waker(number);
+        let _earlier = self.tickets.lock().unwrap_or_else(PoisonError::into_inner).replace(tickets);
         // The first call can wait for the host's lock.
         py.detach(|| self.news.wake_when_signalled(&waker));
     }

@@ -8,7 +8,7 @@ use pyo3::prelude::*;
 use crate::error::CallError;
 
 /// The numbers of the waits that a host has signalled.
-#[pyclass(frozen, name = "_Tickets", module = "plasmid._native")]
+#[pyclass(frozen, weakref, name = "_Tickets", module = "plasmid._native")]
 pub(crate) struct Tickets(pub(crate) Arc<plasmid::Tickets>);
 
 #[pymethods]

@@ -18,8 +18,8 @@
 # There is no `__all__`, so that help() shows only `Node` in full.
 import typing as _typing
 
-# The extension needs two of these later, when the process may have lost the right to read them.
-from . import _deprecated, _green, _worker  # noqa: F401
+# The extension needs `_worker` and `_green` later, when the process may no longer read them.
+from . import _deprecated, _worker  # noqa: F401
 from ._answer import Answer as Answer
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange
@@ -29,6 +29,7 @@ from ._live import Diff as Diff
 from ._live import Diffs as Diffs
 from ._live import Live as Live
 from ._live import LiveMembers as LiveMembers
+from ._loops import green as _green  # noqa: F401
 from ._member import GossiperMember as GossiperMember
 from ._member import Member as Member
 from ._messages import Gap as Gap

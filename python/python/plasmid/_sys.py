@@ -3,8 +3,8 @@
 import asyncio
 import sys
 
+from ._loops.tickets import numbers
 from ._native import _News, _Tickets
-from ._tickets import numbers
 
 if sys.platform == "win32":
     import contextlib
@@ -42,7 +42,7 @@ if sys.platform == "win32":
 else:
     import weakref
 
-    from ._tickets import tickets_of
+    from ._loops.tickets import tickets_of
 
     class _Events(dict[int, asyncio.Event]):
         """The events of the waits in one loop, by the numbers of their tickets."""

@@ -6,8 +6,8 @@ import sys
 from collections.abc import Callable
 from typing import Protocol
 
-from ._native import _Tickets
-from ._tickets import numbers, tickets_of
+from .._native import _Tickets
+from .tickets import numbers, tickets_of
 
 # The longest time for which the courier outlasts the last wait.
 _COURIER_SECONDS = 0.5
