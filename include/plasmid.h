@@ -1557,7 +1557,8 @@ PLASMID_API plasmid_status plasmid_news_wake(const plasmid_news *news);
 
 /**
  * Get a file descriptor for `poll` and event loops that becomes readable when the host may have
- * changed. The notifier owns the descriptor, so do not close it.
+ * changed. The notifier owns the descriptor, so do not close it. The first call opens it, and
+ * fails if the process has too many open files.
  *
  * When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
  * then read all changes. The descriptor is non-blocking, so an event loop can also drain it

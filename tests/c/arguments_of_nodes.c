@@ -145,6 +145,7 @@ static void check_bindings(void) {
   INVALID(plasmid_node_owning_host(node, NULL));
   FAILS(bytes, plasmid_error_text(NULL, PLASMID_LIMIT, &created));
   INVALID(plasmid_error_text(node, PLASMID_LIMIT, NULL));
+  INVALID(plasmid_error_limit(NULL, NULL, NULL, NULL));
   FAILS(changes, plasmid_host_changes_with(NULL, NULL, 0, NULL, 0, NULL, 0, 0, &created));
   FAILS(changes, plasmid_host_changes_with(host, NULL, 1, NULL, 0, NULL, 0, 0, &created));
   FAILS(changes, plasmid_host_changes_with(host, NULL, 0, NULL, 1, NULL, 0, 0, &created));

@@ -93,7 +93,6 @@ static void errors_have_their_limits(void) {
   static char long_text[2000];
   plasmid_host *host = new_host("a", NULL);
   CHECK(plasmid_error_limit(host, NULL, NULL, NULL) == PLASMID_NOT_FOUND);
-  CHECK(plasmid_error_limit(NULL, NULL, NULL, NULL) == PLASMID_INVALID_ARGUMENT);
 
   CHECK(plasmid_host_set(host, long_text, sizeof long_text, NULL, 0, NULL) == PLASMID_LIMIT);
   CHECK(has_limit(host, "key_bytes", 2000, 1024));
