@@ -13,7 +13,8 @@ use crate::world::{Call, Checker, Event, Packet, Source, World};
 const IN_FLIGHT_MS: u64 = 4_000;
 
 /// A reader cannot tell a sender whose clock is up to this far ahead from a late tick of its own.
-const MAX_AHEAD_MS: i64 = 2_500;
+/// Nor can it tell a larger error from a pause of about that length between two ticks of any host.
+const MAX_AHEAD_MS: u64 = 2_500;
 
 /// Checks these rules for the messages that come from the [steps](crate::world::messages):
 ///
@@ -81,6 +82,8 @@ struct Post {
     /// The longest time since then that a host could not measure: bytes were under way, or a
     /// host has not ticked, or its clock has jumped.
     unseen_ms: u64,
+    /// The longest time between two ticks of a host since then.
+    longest_pause_ms: u64,
 }
 
 #[derive(Default)]
@@ -154,6 +157,7 @@ impl Checker for Deliveries {
                     sent_ms: world.now_ms,
                     skew_ms: world.machines[at].spec.clock_skew_ms.unwrap_or(0),
                     unseen_ms: 0,
+                    longest_pause_ms: 0,
                 };
                 for ((at, _), reader) in &mut self.readers {
                     if post.is_for(&world.machines[*at].spec.id, reader) {
@@ -219,7 +223,11 @@ impl Deliveries {
         match event {
             Event::Calling(Call::Tick(_)) | Event::Gossiped => {
                 let skew_ms = world.machines[at].spec.clock_skew_ms.unwrap_or(0);
-                (process.ticked_ms, self.asking) = (now_ms, None);
+                for post in &mut self.posts {
+                    post.longest_pause_ms = post.longest_pause_ms.max(now_ms - process.ticked_ms);
+                }
+                process.ticked_ms = now_ms;
+                self.asking = None;
                 unseen_ms = self.skews.insert(at, skew_ms).map_or(0, |it| it.abs_diff(skew_ms));
                 let under_way = world.packets.iter().filter_map(|it| self.datagrams.get(&it.bytes));
                 let delay_ms = under_way.map(|(sent_ms, _)| now_ms - sent_ms).max().unwrap_or(0);
@@ -291,7 +299,10 @@ impl Deliveries {
         assert!(ids.iter().any(|id| id == message.sender()), "a wrong sender: {message:?}");
         assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
         let ahead_ms = post.skew_ms - world.machines[at].spec.clock_skew_ms.unwrap_or(0);
-        let ahead_ms = ahead_ms.clamp(0, MAX_AHEAD_MS).unsigned_abs();
+        let ahead_ms = ahead_ms.max(0).unsigned_abs();
+        let has_paused = post.longest_pause_ms > MAX_AHEAD_MS;
+        let is_hidden = has_paused && ahead_ms <= post.longest_pause_ms + 3 * MAX_AHEAD_MS;
+        let ahead_ms = if is_hidden { ahead_ms } else { ahead_ms.min(MAX_AHEAD_MS) };
         let started_ms = self.process(at).started_ms.saturating_sub(ahead_ms);
         let is_inherited = self.process(at).inherited.contains(&number);
         let is_before_start = post.is_before(started_ms, world) && !is_inherited;
