@@ -51,6 +51,7 @@ nav:
       - docs/reference/messages.md
       - docs/reference/totals.md
       - docs/reference/lifecycle.md
+      - docs/reference/process.md
       - docs/reference/storage.md
       - docs/reference/transports.md
       - docs/reference/browsers.md
