@@ -10,10 +10,11 @@ import sys
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from socket import SOCK_DGRAM, socket
 from typing import Any
 
 import pytest
-from common import ROOT, run_python
+from common import ROOT, Program, run_python, wait_until
 
 import plasmid
 import plasmid.aio
@@ -58,6 +59,25 @@ def test_the_example_prints_what_the_page_shows(
     exec((ROOT / "examples/hello.py").read_text().replace('"guide"', repr(cluster)), {})
     printed = capsys.readouterr().out.strip()
     assert f"examples/hello.py   # prints: {printed}\n" in (ROOT / "README.md").read_text()
+
+
+def test_the_gossipers_print_what_the_page_shows() -> None:
+    (shown,) = re.findall("# each prints: (.*)", (ROOT / "README.md").read_text())
+    code = (ROOT / "examples/hello_udp.py").read_text()
+
+    def both_print_it() -> bool:
+        with socket(type=SOCK_DGRAM) as one, socket(type=SOCK_DGRAM) as other:
+            one.bind(("127.0.0.1", 0))
+            other.bind(("127.0.0.1", 0))
+            seed, port = sorted(str(udp.getsockname()[1]) for udp in (one, other))
+        ports = {"9001": seed, "9002": port}
+        expected = re.sub("900[12]", lambda found: ports[found[0]], shown)
+        own_code = code.replace("9001", seed)
+        with Program(own_code, seed) as first, Program(own_code, port) as second:
+            return first.read_line() == second.read_line() == expected
+
+    # On a busy machine, one program can end before the other has started.
+    wait_until(both_print_it)
 
 
 def test_the_readme_runs(cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
