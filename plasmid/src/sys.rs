@@ -47,7 +47,9 @@ mod windows;
 pub(crate) use self::native::*;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) use self::no_memory as memory;
-pub(crate) use self::owned::{Owned, forks, on_fork};
+#[cfg(feature = "node")]
+pub(crate) use self::owned::Owned;
+pub(crate) use self::owned::{forks, on_fork};
 #[cfg(not(unix))]
 pub(crate) use self::portable::*;
 #[cfg(unix)]

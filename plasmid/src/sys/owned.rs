@@ -54,6 +54,7 @@ impl<T> Owned<T> {
     }
 
     /// For what a child may keep open, such as a pipe that its event loop still knows.
+    #[cfg(any(unix, feature = "node"))]
     pub(crate) fn left_on_fork(value: T) -> Self {
         Owned { value: Some(value), registration: None, forks: forks() }
     }
