@@ -603,6 +603,15 @@ impl Gossiper {
         }
     }
 
+    /// The closed pull may have been the only way for some news, so its peer waits for its turn.
+    fn postpone_needless_pull(&mut self, host: &mut Host) {
+        if let Some(peer) = self.catch_up.end_needless_pull(host, &mut self.outlet, self.now)
+            && let Some(callee) = self.members.callee(peer)
+        {
+            self.waiting.add(callee, 0, true);
+        }
+    }
+
     fn start_waiting_pull(&mut self) {
         if self.pace.bytes_per_second > 0 && self.calls.awaits_updates() {
             return;
@@ -644,7 +653,7 @@ impl Gossiper {
         self.update_readiness(host, is_round_due);
         self.push(&mut host.data);
         self.caller().send_attempts(host);
-        self.catch_up.end_needless_pull(host, &mut self.outlet, self.now);
+        self.postpone_needless_pull(host);
         let (catch_up, outlet, around) = &mut self.channels(host);
         catch_up.transmit(around, outlet);
         // A relay delays its push until a pull ends, and `transmit` may just have ended one.

@@ -186,14 +186,21 @@ impl Channels {
 
     /// Closes the newest pull if the one before it is at least half as fast. That one has only been
     /// stalled for a moment, or by this host's own link. Both would bring the same state.
-    pub(super) fn end_needless_pull(&mut self, host: &mut Host, outlet: &mut Outlet, now: u64) {
+    /// Returns the peer of the closed pull.
+    pub(super) fn end_needless_pull(
+        &mut self,
+        host: &mut Host,
+        outlet: &mut Outlet,
+        now: u64,
+    ) -> Option<ShortId> {
         let delays_ms = Vec::from_iter(self.pull_delays_ms(now));
-        if let [.., earlier_ms, newest_ms] = delays_ms[..]
-            && earlier_ms <= 2 * newest_ms
-            && let Some(newest) = self.connections.iter_mut().rfind(|it| it.is_pull())
-        {
-            newest.close(host, outlet);
+        let [.., earlier_ms, newest_ms] = delays_ms[..] else { return None };
+        if earlier_ms > 2 * newest_ms {
+            return None;
         }
+        let newest = self.connections.iter_mut().rfind(|it| it.is_pull())?;
+        newest.close(host, outlet);
+        newest.transfer.peer()
     }
 
     /// Closes the channels of a host that may now end, so that no packets go to its successor.

@@ -46,6 +46,11 @@ fn a_pull_gives_way_to_news_whose_call_is_still_open() {
     send_messages_beside_a_large_value(877_179_057);
 }
 
+#[test]
+fn a_pull_gives_way_to_news_whose_own_pull_was_closed() {
+    send_messages_beside_a_large_value(2_087_731_659);
+}
+
 fn send_messages_beside_a_large_value(seed: u64) {
     let servers = [1, 3][seed as usize % 2];
     let net = &mut cluster(seed, servers);
