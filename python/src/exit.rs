@@ -75,7 +75,9 @@ fn hook_into_worker(py: Python<'_>) -> PyResult<()> {
         return Ok(());
     }
     let worker = py.import("plasmid._worker")?;
-    if worker.call_method0("is_worker")?.is_truthy()? {
+    // The fork may have come before the import. In doubt, assume one, so that no write is lost.
+    let may_be_forked = sys::is_forked().unwrap_or(true);
+    if may_be_forked || worker.call_method0("is_worker")?.is_truthy()? {
         worker.call_method1("run_before_exit", (wrap_pyfunction!(close_nodes, py)?,))?;
         sys::run_before_sigterm(close_all)?;
     }

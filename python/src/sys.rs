@@ -4,12 +4,16 @@
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod glibc;
 #[cfg(unix)]
+mod origin;
+#[cfg(unix)]
 mod unix;
 #[cfg(windows)]
 mod windows;
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 pub(crate) use self::glibc::guard_this_thread;
+#[cfg(unix)]
+pub(crate) use self::origin::is_forked;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
 #[cfg(windows)]

@@ -148,7 +148,10 @@ def test_an_inherited_node_refuses_writes(command: str) -> None:
         assert answer.read() == b"refused"
 
 
-def test_the_recycled_workers_of_celery_leave(node: plasmid.Node) -> None:
+# On macOS, Celery spawns its workers.
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+def test_the_recycled_workers_of_celery_leave(node: plasmid.Node, method: str) -> None:
+    Path("tasks.py").write_text(f"{TASKS}app.conf.worker_pool_start_method = {method!r}")
     run_python("-c", "import tasks; [tasks.work.delay(number) for number in range(5)]")
     quiet = "--without-gossip --without-mingle --without-heartbeat"
     with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}"):

@@ -117,6 +117,24 @@ def test_workers_deliver_their_writes_and_leave(call: str, cluster: str, tmp_pat
         wait_until(lambda: [member.id for member in node.members()] == ["test"])
 
 
+def test_a_spawned_worker_leaves_with_a_node_from_its_imports(cluster: str, tmp_path: Path) -> None:
+    code = """
+import multiprocessing, plasmid
+def work():
+    node.wait_joined()
+    node.shared["sale"] = "on"
+if __name__ == "__main__":
+    with multiprocessing.get_context("spawn").Pool(1) as pool:
+        pool.apply(work)
+else:
+    node = plasmid.Node(CLUSTER, "worker")
+"""
+    with plasmid.Node(cluster) as node:
+        run(code, cluster, tmp_path)
+        wait_until(lambda: node.host.status("worker") == "left")
+        assert node.shared["sale"] == "on"
+
+
 def test_sigterm_still_ends_a_worker_that_is_in_native_code(cluster: str, tmp_path: Path) -> None:
     code = """
 import ctypes, multiprocessing, plasmid

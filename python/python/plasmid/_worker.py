@@ -4,7 +4,6 @@ A forked worker ends with `os._exit`, which runs no exit handler. And `multiproc
 SIGTERM to its workers at the end of its `with` block. The pools have no common hook for either.
 """
 
-import contextlib
 import functools
 import os
 import sys
@@ -13,26 +12,22 @@ from typing import NoReturn
 
 _IMPORTED_IN = os.getpid()
 
-# Linux sets this flag of a process from its fork until it runs another program.
-_PF_FORKNOEXEC = 0x40
+# `multiprocessing` and Celery's copy of it pass these to each interpreter that they spawn.
+_ARGUMENTS_OF_POOLS = {"--multiprocessing-fork", "--billiard-fork"}
 
 
 def is_worker() -> bool:
-    """Return whether this is the child of a fork or of `multiprocessing`, or a job of RQ."""
+    """Return whether a pool has started this process, or it was forked after the import."""
+    if os.getpid() != _IMPORTED_IN:
+        return True
+    # A spawned worker imports the program's modules before it knows its parent.
+    if _ARGUMENTS_OF_POOLS.intersection(sys.orig_argv):
+        return True
     processes = sys.modules.get("multiprocessing.process")
-    if os.getpid() != _IMPORTED_IN or (processes and processes.parent_process()):
+    if processes and processes.parent_process():
         return True
     # RQ's `SpawnWorker` starts a new interpreter for each job, and ends that with `os._exit` too.
-    if "rq" in sys.modules and "RQ_JOB_ID" in os.environ:
-        return True
-    # The fork may have come before the import.
-    with (
-        contextlib.suppress(OSError, ValueError, IndexError),
-        open("/proc/self/stat", "rb") as file,
-    ):
-        fields = file.read().rpartition(b")")[2].split()
-        return bool(int(fields[6]) & _PF_FORKNOEXEC)
-    return False
+    return "rq" in sys.modules and "RQ_JOB_ID" in os.environ
 
 
 def run_before_exit(close_nodes: Callable[[], None]) -> None:

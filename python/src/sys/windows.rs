@@ -5,6 +5,11 @@ pub(crate) const fn detect_forks() -> std::io::Result<()> {
     Ok(())
 }
 
+/// There are no forks.
+pub(crate) const fn is_forked() -> Option<bool> {
+    Some(false)
+}
+
 /// Windows runs the exit handlers of a DLL after it has killed the threads of the nodes.
 pub(crate) const fn run_at_exit(_: extern "C" fn()) {}
 
