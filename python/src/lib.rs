@@ -20,6 +20,7 @@ mod gossip;
 mod gossiper;
 mod green;
 mod host;
+mod interpreter;
 mod json;
 mod live;
 mod messages;
@@ -44,44 +45,43 @@ mod wait;
 mod watch;
 mod write;
 
+use pyo3::prelude::*;
+
 /// The extension module of the package `plasmid`. Import the package instead.
-#[pyo3::pymodule]
-mod _native {
-    use pyo3::prelude::*;
+#[pymodule]
+fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
+    let py = module.py();
+    // This comes first, because the exports are objects of the first interpreter too.
+    interpreter::claim(py)?;
+    export(module)?;
+    option_docs::document(&py.get_type::<host::Host>(), &py.get_type::<node::Node>())?;
+    // Make `isinstance(host.shared, MutableMapping)` true.
+    let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
+    mapping.call_method1("register", (py.get_type::<shared_map::SharedMap>(),))?;
+    // A forked child must not write to the hosts that it inherits.
+    Ok(sys::detect_forks()?)
+}
 
-    #[pymodule_export]
-    use crate::{
-        batch::Batch,
-        gossiper::Gossiper,
-        host::Host,
-        live::{Diffs, Live},
-        messages::Messages,
-        news::News,
-        node::Node,
-        option_docs::option_types,
-        receipt::Receipt,
-        secrets::new_secret,
-        shared_map::SharedMap,
-        state::{DurableState, LocalState},
-        stream::{Exchange, Stream},
-        tickets::Tickets,
-        totals::Totals,
-        watch::Watch,
-    };
-
-    /// The version of the package. All parts of plasmid have the same version.
-    #[pymodule_export]
-    #[allow(non_upper_case_globals)]
-    const __version__: &str = env!("CARGO_PKG_VERSION");
-
-    #[pymodule_init]
-    fn init(module: &Bound<'_, PyModule>) -> PyResult<()> {
-        let py = module.py();
-        crate::option_docs::document(&py.get_type::<Host>(), &py.get_type::<Node>())?;
-        // Make `isinstance(host.shared, MutableMapping)` true.
-        let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
-        mapping.call_method1("register", (py.get_type::<SharedMap>(),))?;
-        // A forked child must not write to the hosts that it inherits.
-        Ok(crate::sys::detect_forks()?)
-    }
+fn export(module: &Bound<'_, PyModule>) -> PyResult<()> {
+    module.add_class::<batch::Batch>()?;
+    module.add_class::<gossiper::Gossiper>()?;
+    module.add_class::<host::Host>()?;
+    module.add_class::<live::Diffs>()?;
+    module.add_class::<live::Live>()?;
+    module.add_class::<messages::Messages>()?;
+    module.add_class::<news::News>()?;
+    module.add_class::<node::Node>()?;
+    module.add_class::<receipt::Receipt>()?;
+    module.add_class::<shared_map::SharedMap>()?;
+    module.add_class::<state::DurableState>()?;
+    module.add_class::<state::LocalState>()?;
+    module.add_class::<stream::Exchange>()?;
+    module.add_class::<stream::Stream>()?;
+    module.add_class::<tickets::Tickets>()?;
+    module.add_class::<totals::Totals>()?;
+    module.add_class::<watch::Watch>()?;
+    module.add_function(wrap_pyfunction!(option_docs::option_types, module)?)?;
+    module.add_function(wrap_pyfunction!(secrets::new_secret, module)?)?;
+    // All parts of plasmid have the same version.
+    module.add("__version__", env!("CARGO_PKG_VERSION"))
 }

@@ -253,9 +253,19 @@ def test_the_library_reads_variables_under_deepbind(prefix: Path) -> None:
         assert done.stderr.startswith(f"program: {name}")
 
 
-def test_a_thread_that_has_finalised_python_can_end(prefix: Path, cluster: str) -> None:
+def run_embedded(prefix: Path, source: str, script: str) -> str:
+    """Build a C program that embeds Python, run it with `script`, and return its output."""
     if not sysconfig.get_config_var("Py_ENABLE_SHARED"):
         pytest.skip("this Python has no shared library")
+    library, version = sysconfig.get_config_vars("LIBDIR", "LDVERSION")
+    flags = [f"-I{sysconfig.get_path('include')}", f"-L{library}", f"-Wl,-rpath,{library}"]
+    program = build(prefix, source, *flags, f"-lpython{version}", "-pthread")
+    env = {"PYTHONHOME": sys.base_prefix, "PYTHONPATH": str(Path(plasmid.__file__).parents[1])}
+    command = [str(program), script]
+    return subprocess.check_output(command, env=os.environ | env, timeout=TIMEOUT, text=True)
+
+
+def test_a_thread_that_has_finalised_python_can_end(prefix: Path, cluster: str) -> None:
     source = """
         #include <Python.h>
         #include <pthread.h>
@@ -269,9 +279,27 @@ def test_a_thread_that_has_finalised_python_can_end(prefix: Path, cluster: str) 
           return pthread_create(&thread, NULL, run, argv[1]) || pthread_join(thread, NULL);
         }
     """
-    library, version = sysconfig.get_config_vars("LIBDIR", "LDVERSION")
-    flags = [f"-I{sysconfig.get_path('include')}", f"-L{library}", f"-Wl,-rpath,{library}"]
-    program = build(prefix, source, *flags, f"-lpython{version}", "-pthread")
-    env = {"PYTHONHOME": sys.base_prefix, "PYTHONPATH": str(Path(plasmid.__file__).parents[1])}
-    script = f"import plasmid; plasmid.Node({cluster!r}).close()"
-    subprocess.run([program, script], env=os.environ | env, timeout=TIMEOUT, check=True)
+    run_embedded(prefix, source, f"import plasmid; plasmid.Node({cluster!r}).close()")
+
+
+def test_a_restarted_interpreter_is_refused(prefix: Path) -> None:
+    source = """
+        #include <Python.h>
+        int main(int argc, char **argv) {
+          for (int start = 0; start < 3; start++) {
+            Py_Initialize();
+            if (PyRun_SimpleString(argv[1]) || Py_FinalizeEx()) return 2;
+          }
+        }
+    """
+    script = """
+try:
+    import plasmid
+    print(plasmid.Host("works").id)
+except ImportError as error:
+    print(error)
+"""
+    result, second, third = run_embedded(prefix, source, script).splitlines()
+    assert result == "works"
+    assert "restart the process" in second
+    assert third == second
