@@ -1,5 +1,7 @@
 """The provider's status, events and values, through the SDK of OpenFeature."""
 
+import copy
+import json
 import queue
 import socket
 import threading
@@ -79,15 +81,40 @@ def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None
     host = plasmid.Host("a", encoding=encoding)
     host.shared.update({"json": '"dark"', "plain": "dark", "on": True, "number": 3})
     provider = Provider(host, "")
-    texts = [
-        provider.resolve_string_details(name, "").value for name in ("json", "plain", "number")
-    ]
-    assert texts == ["dark", "dark", "3"]
+    for name in "json", "plain":
+        assert provider.resolve_string_details(name, "").value == "dark"
     assert provider.resolve_boolean_details("on", False).value is True
     assert provider.resolve_integer_details("number", 0).value == 3
     default: Any = None
     details = provider.resolve_float_details("plain", default)
     assert (details.value, details.error_code) == (default, ErrorCode.TYPE_MISMATCH)
+
+
+@pytest.mark.parametrize("encoding", ["utf8", "bytes", "json"])
+@pytest.mark.parametrize("value", [True, 10, 0.5, [1], {"b": 1}])
+def test_a_flag_of_another_type_is_no_string(encoding: Any, value: object) -> None:
+    host = plasmid.Host("a", encoding=encoding)
+    host.shared["flag"] = value if encoding == "json" else json.dumps(value)
+    details = Provider(host, "").resolve_string_details("flag", "default")
+    assert (details.value, details.error_code) == ("default", ErrorCode.TYPE_MISMATCH)
+
+
+@pytest.mark.parametrize("encoding", ["utf8", "bytes", "json"])
+@pytest.mark.parametrize(("old", "new"), [(1, True), ({"b": 1}, {"b": True}), ([[0]], [[False]])])
+def test_a_change_of_a_type_emits_an_event(
+    encoding: Any, old: object, new: object, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host, events = plasmid.Host("a", encoding=encoding), queue.Queue[Any]()
+    encode: Any = copy.copy if encoding == "json" else json.dumps
+    host.shared["flag"] = encode(old)
+    provider = Provider(host, "")
+    monkeypatch.setattr(provider, "emit", lambda _event, details: events.put(details))
+    provider.initialize(EvaluationContext())
+    host.shared["flag"] = encode(new)
+    # Without an event for the flag, the first event would be about this key alone.
+    host.shared["later"] = encode(1)
+    assert "flag" in events.get(timeout=TIMEOUT).flags_changed
+    provider.shutdown()
 
 
 def test_the_provider_checks_the_type_of_each_flag() -> None:

@@ -1,4 +1,4 @@
-"""A provider for OpenFeature's SDK. This module needs `pip install 'plasmid[openfeature]'`."""
+"""A provider for OpenFeature's SDK. This module needs `pip install openfeature-sdk`."""
 
 from ._adapters import extras
 
@@ -132,7 +132,7 @@ class Provider(AbstractProvider):
         key = self._prefix + name
         value = self._flags.get(key)
         if value is not None and not self._is_decoded:
-            value = _decode(_text(value), str in types)
+            value = _decode(_text(value))
         if type(value) in types:
             reason = _STALE if self._is_stale else Reason.STATIC
             return FlagResolutionDetails(value, reason=reason)
@@ -146,18 +146,21 @@ class Provider(AbstractProvider):
 
 
 def _differ(one: object, other: object) -> bool:
-    # 1 equals True.
-    return one != other or type(one) is not type(other)
+    # `!=` would take 1 for True, at any depth.
+    return _as_json(one) != _as_json(other)
+
+
+def _as_json(value: object) -> str:
+    return json.dumps(value, sort_keys=True, default=_text)
 
 
 def _text(value: str | bytes) -> str:
     return value if isinstance(value, str) else value.decode(errors="surrogateescape")
 
 
-def _decode(text: str, wants_text: bool) -> Any:
-    """Read the value of a node without the JSON encoding. Any value can serve as text."""
+def _decode(text: str) -> Any:
+    """Read the value of a node without the JSON encoding. A value that is not JSON is a string."""
     try:
-        value = json.loads(text)
+        return json.loads(text)
     except ValueError:
         return text
-    return text if wants_text and not isinstance(value, str) else value
