@@ -49,8 +49,9 @@ def test_an_older_version_fails_at_the_import(
 ) -> None:
     monkeypatch.setattr(importlib.metadata, "version", {package: version}.get)
     monkeypatch.delitem(sys.modules, f"plasmid.{extra}", raising=False)
-    with pytest.raises(ImportError, match=f"needs {package} .* or later, but {version} is"):
+    with pytest.raises(ImportError, match=f"needs {package} .* or later, but {version} is") as info:
         importlib.import_module(f"plasmid.{extra}")
+    assert str(info.value).endswith(f"run pip install '{package}>={OLDEST[extra][package]}'")
 
 
 def test_the_storage_counts_with_the_strategies_of_the_installed_version(cluster: str) -> None:

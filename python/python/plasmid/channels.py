@@ -1,4 +1,4 @@
-"""A channel layer for Django Channels. This module needs `pip install 'plasmid[channels]'`."""
+"""A channel layer for Django Channels. This module needs `pip install channels msgpack`."""
 
 from ._adapters import extras
 

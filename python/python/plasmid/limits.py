@@ -1,7 +1,7 @@
 """A storage for the package `limits`, which Flask-Limiter and slowapi use.
 
 Importing this module registers the addresses `plasmid://CLUSTER` and `async+plasmid://CLUSTER`.
-It needs `pip install 'plasmid[limits]'`.
+It needs `pip install limits`.
 """
 
 from ._adapters import extras

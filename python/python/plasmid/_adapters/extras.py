@@ -21,7 +21,7 @@ def require(extra: str) -> None:
         if installed and _numbers(installed) < _numbers(oldest):
             raise ImportError(
                 f"plasmid.{extra} needs {package} {oldest} or later, but {installed} is installed: "
-                f"run pip install 'plasmid[{extra}]'"
+                f"run pip install '{package}>={oldest}'"
             )
 
 
