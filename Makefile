@@ -43,9 +43,9 @@ help: ## Prints this list
 		NF == 2 && /^[a-z]/ { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # Creates a virtual environment. Each one names its requirements as prerequisites.
-%/installed:
-	$(PYTHON) -m venv $(@D)
-	$(@D)/bin/python $(PIP) -r $^
+%/installed: tools/make/venv
+	tools/make/venv '$(PYTHON)' $(@D)
+	$(@D)/bin/python $(PIP) -r $(filter %.txt,$^)
 	touch $@
 
 rules := ffi/install.mk $(patsubst %,tools/make/%.mk,rust python js go demo tests search release bench)
