@@ -36,7 +36,9 @@ def with_npm(source: str, directory: Path, programs: Programs) -> None:
     env = quick_build()
     # The Makefile ignores this variable in the environment.
     env["MAKEFLAGS"] = f"CARGO_TARGET_DIR={env['CARGO_TARGET_DIR']}"
-    run("npm", "install", "--no-audit", "--no-fund", source, cwd=directory, env=env)
+    # npm 12 refuses a git URL without this flag. Earlier versions accept the flag.
+    flags = ["--allow-git=root", "--no-audit", "--no-fund"]
+    run("npm", "install", *flags, source, cwd=directory, env=env)
     assert (directory / "node_modules/plasmid/js/types/index.d.ts").exists()
     member = shutil.copy(HERE / "member.mjs", directory)
     programs.members.append(Program("npm-git", ["node", str(member)]))
