@@ -3,6 +3,7 @@
 import asyncio
 import multiprocessing
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -10,7 +11,7 @@ import threading
 import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import asynccontextmanager, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -24,6 +25,9 @@ ROOT = Path(__file__).parents[2]
 
 # The timeout of every wait in a test, in seconds. Only a test that hangs reaches it.
 TIMEOUT = 240.0
+
+# The system gives out the lowest free descriptor, and the process of the tests never has this many.
+MAX_DESCRIPTORS = 4096
 
 NOW = 1_700_000_000_000
 
@@ -114,12 +118,28 @@ def state(host: plasmid.Host[Any]) -> State:
     return {participant: updates for participant, updates in held.items() if updates}
 
 
-def open_files() -> list[str]:
-    """Return the paths of the files that this process has open."""
-    directory = Path("/proc/self/fd")
-    if sys.platform != "linux":
-        pytest.skip("SKIPPED: this test needs /proc")
-    return sorted(os.readlink(file) for file in directory.iterdir() if file.exists())
+def file_id(file: Path | int) -> tuple[int, int]:
+    """Return the device and the number of a file, which a path or a descriptor names."""
+    status = os.stat(file)
+    return status.st_dev, status.st_ino
+
+
+def open_files() -> list[tuple[int, int]]:
+    """Return the `file_id` of each descriptor that this process has open."""
+    if sys.platform == "win32":
+        pytest.skip("SKIPPED: this test needs the descriptors of Unix")
+    files = []
+    for descriptor in range(MAX_DESCRIPTORS):
+        with suppress(OSError):
+            files.append(file_id(descriptor))
+    return sorted(files)
+
+
+def freeze(process: "subprocess.Popen[Any]") -> None:
+    """Stop a process, and wait until all its threads stand still."""
+    process.send_signal(signal.SIGSTOP)
+    _, status = os.waitpid(process.pid, os.WUNTRACED)
+    assert os.WIFSTOPPED(status)
 
 
 def run_python(*arguments: str | Path, status: int = 0, **options: Any) -> CompletedProcess[str]:

@@ -4,6 +4,7 @@ import errno
 import os
 import struct
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -105,6 +106,9 @@ def test_files_are_merged_on_nfs_and_in_shared_folders(cluster: str, tmp_path: P
 
 
 def test_a_new_state_file_has_the_access_list_of_the_old_one(tmp_path: Path) -> None:
+    if sys.platform != "linux":
+        pytest.skip("SKIPPED: this test needs the access lists of Linux")
+
     def restart() -> None:
         plasmid.Host("a", state=plasmid.DurableState(path)).close()
 

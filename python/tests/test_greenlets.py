@@ -1,10 +1,7 @@
 """gevent and eventlet: other greenlets run during every wait."""
 
-import os
-import signal
-
 import pytest
-from common import Program, run_python
+from common import Program, freeze, run_python
 
 import plasmid
 
@@ -90,8 +87,7 @@ def test_closing_lets_other_greenlets_run(library: str, cluster: str) -> None:
     )
     with Program(idle, cluster) as peer, Program(STARTS[library] + LEAVE, cluster) as process:
         assert process.read_line() == "joined"
-        peer.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, peer.pid, os.WSTOPPED)
+        freeze(peer)
         process.write_line()
         assert process.read_line() == "interrupted"
 

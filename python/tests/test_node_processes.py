@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 
 import pytest
-from common import TIMEOUT, Program, in_child, wait_until
+from common import TIMEOUT, Program, freeze, in_child, wait_until
 
 import plasmid
 
@@ -100,9 +100,7 @@ except KeyboardInterrupt:
     with program(code, cluster) as a, program("sys.stdin.readline()", cluster) as b:
         assert a.read_line() == "joined"
         # Freeze the only peer, so that `leave` blocks.
-        b.send_signal(signal.SIGSTOP)
-        # The node's thread runs on until the main thread has received the signal.
-        os.waitid(os.P_PID, b.pid, os.WSTOPPED)
+        freeze(b)
         a.write_line()
         assert a.read_line() == "leaving"
         time.sleep(0.2)

@@ -6,7 +6,7 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 
 import pytest
-from common import calls_that_need_an_open_host, in_child, open_files, repeating, state
+from common import calls_that_need_an_open_host, file_id, in_child, open_files, repeating, state
 
 import plasmid
 from plasmid import DurableState, Host
@@ -67,7 +67,7 @@ def test_a_forked_child_can_only_read_the_host_of_its_parent(path: Path, storage
         if option is durable:
             with pytest.raises(plasmid.InUseError):
                 Host("parent", state=durable)
-            assert str(path) not in open_files()
+            assert file_id(path) not in open_files()
             del host, stream
 
     assert in_child(child) == 0

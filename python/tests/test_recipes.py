@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import ROOT, TIMEOUT, Program, wait_until
+from common import ROOT, TIMEOUT, Program, freeze, wait_until
 
 import plasmid
 
@@ -181,7 +181,7 @@ def test_the_shards_and_users_of_a_killed_worker_go_with_it(start: Start) -> Non
 def test_a_notice_waits_until_every_worker_has_the_prices(start: Start) -> None:
     job, prompt, frozen = (start("notify.Prices()") for _ in range(3))
     wait_until(lambda: job("len(it.node.members())") == 3)
-    frozen.send_signal(signal.SIGSTOP)
+    freeze(frozen)
     job.write_line("it.publish({'tea': 3, 'milk': 2})")
     wait_until(lambda: prompt("it.load()") == {"tea": 3, "milk": 2})
     assert prompt("it.prices") == {}

@@ -27,6 +27,7 @@ test-python-deep: extension $(VENV)/served recordings
 lint-python: extension $(VENV)/checked
 	$(BIN)/ruff check && $(BIN)/ruff format --check
 	$(BIN)/python -m mypy
+	$(BIN)/python -m mypy --platform darwin --cache-dir .mypy_cache/darwin
 	$(BIN)/python -m mypy.stubtest plasmid --allowlist python/tests/stubtest.txt
 
 test-oldest: test-oldest-python test-oldest-js
