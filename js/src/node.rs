@@ -20,6 +20,11 @@ use crate::value::{Count, Name, Number};
 pub fn start_node(given: Object<'_>, variables: Vec<(String, String)>) -> Result<Handle<Node>> {
     let mut settings = options::read(&given)?;
     settings.read_variables(variables).map_err(js_error)?;
+    // The tests imitate a Mac with this variable: see `tools/make/like-a-mac`.
+    #[cfg(debug_assertions)]
+    if std::env::var_os("IMITATE_MAC").is_some() {
+        settings.set("shared_memory", false).map_err(js_error)?;
+    }
     NodeBuilder::from(settings).start().map(Handle::new).map_err(js_error)
 }
 

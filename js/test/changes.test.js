@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
-const { readdirSync } = require('node:fs')
+const { fstatSync } = require('node:fs')
 const { test } = require('node:test')
 const { setImmediate: nextTurn } = require('node:timers/promises')
 const { Host } = require('../lib/index.js')
@@ -91,9 +91,22 @@ test('a signal ends a loop at once', async () => {
   await assert.rejects(changes.next(), { name: 'AbortError', cause: 'enough' })
 })
 
+/** Count the open descriptors. The system gives out the lowest free ones. */
+function openFiles() {
+  let count = 0
+  for (let descriptor = 0; descriptor < 1024; descriptor += 1) {
+    try {
+      fstatSync(descriptor)
+      count += 1
+    } catch (error) {
+      assert.equal(error.code, 'EBADF')
+    }
+  }
+  return count
+}
+
 test('loops and listeners open no files', async () => {
   const host = hostWith(1)
-  const openFiles = () => readdirSync('/dev/fd').length
   const before = openFiles()
   for (let time = 0; time < 50; time += 1) {
     await host.changes().next()

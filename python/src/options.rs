@@ -37,6 +37,11 @@ impl Options {
     pub(crate) fn new(call: &str, arguments: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
         crate::sys::guard_this_thread();
         let mut options = Options { settings: Settings::new(), output: OutputType::Text };
+        // The tests imitate a Mac with this variable: see `tools/make/like-a-mac`.
+        #[cfg(debug_assertions)]
+        if call.starts_with("Node") && std::env::var_os("IMITATE_MAC").is_some() {
+            options.settings.set("shared_memory", false).map_err(CallError::from)?;
+        }
         let Some(arguments) = arguments else { return Ok(options) };
         if arguments.contains("encoding")? && arguments.contains("text")? {
             return Err(given_twice(call, "encoding", "text"));

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from platform_needs import UNUSABLE_FILES, missing_need
+from platform_needs import UNUSABLE_FILES, missing_need, needs_linux
 
 collect_ignore = UNUSABLE_FILES
 
@@ -27,6 +27,11 @@ def pytest_configure() -> None:
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     for name in UNUSABLE_FILES:
         terminalreporter.write_line(f"SKIPPED: {name}, because it needs fork")
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if needs_linux(f"{item.path.name}::{item.name}"):
+        item.add_marker("linux")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

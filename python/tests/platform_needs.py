@@ -7,6 +7,7 @@ _NEED_LINUX = {
     "test_data_directory.py": "LD_PRELOAD and access lists",
     "test_disks.py": "LD_PRELOAD",
     "test_input.py::test_nodes_of_one_machine": "network namespaces",
+    "test_many_readers.py::test_each_reader_gets_the_message[threads]": "to block without a pipe",
     "test_node.py::test_closed_nodes_leave_no_thread": "/proc",
     "test_node.py::test_a_node_finds_seeds": "the address 127.0.0.2",
 }
@@ -17,6 +18,7 @@ _NEED_UNIX = {
     "test_greenlets.py": "signals, gevent and eventlet",
     "test_log.py::test_a_file_that_cannot_be_closed": "resource limits",
     "test_log.py::test_a_file_that_fails": "to delete a directory with an open file",
+    "test_make.py": "make and a shell",
     "test_nats.py": "signals",
     "test_recipes.py": "signals",
     "test_repr.py::test_a_forked_child": "fork",
@@ -31,6 +33,11 @@ _NEED_UNIX = {
 _FORKING = ["test_node_processes.py", "test_processes.py"]
 
 UNUSABLE_FILES = _FORKING if sys.platform == "win32" else []
+
+
+def needs_linux(test: str) -> bool:
+    """Return whether a test, which is named `FILE::TEST`, cannot run on a Mac."""
+    return test.startswith(tuple(_NEED_LINUX))
 
 
 def missing_need(test: str) -> str | None:

@@ -1,7 +1,5 @@
 """A thousand waiting readers fit into a process that may open only a few files."""
 
-import sys
-
 import pytest
 from common import run_python
 
@@ -70,7 +68,5 @@ WAYS = {
 
 @pytest.mark.parametrize("way", WAYS)
 def test_each_reader_gets_the_message(way: str, cluster: str) -> None:
-    if way == "threads" and sys.platform != "linux":
-        pytest.skip("a blocked thread needs a pipe here")
     code = START + WAYS[way] + "print(values.count('hello'))"
     assert run_python("-c", code, cluster).stdout == "1000\n"

@@ -5,8 +5,9 @@
 
 # In each list, the longest suites come first, so that the processors finish together.
 suites := test-rust test-python test-js test-go test-demo
-slow-suites := test-chaos test-python-deep test-wasm test-free-threaded test-go-deep test-page \
-	test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
+mac-suites := test-python-mac test-js-mac
+slow-suites := test-chaos test-python-deep $(mac-suites) test-wasm test-free-threaded test-go-deep \
+	test-page test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
 long-suites := test-rust-long $(slow-suites)
 deep-suites := test-rust-deep test-model test-dist-native test-wasm-deep test-js-deep $(slow-suites)
 compat-parts := python js c rust cluster stored browser go fleet directories command agent \
@@ -55,6 +56,31 @@ test-ci: ## Runs lint, test-compat and test-long together, as CI does after `mak
 
 test-deep: ## Runs all slow tests, and test-compat with a build of every release
 	@+$(call run-suites,$(deep-suites) $(all-compat-parts:%=compat-%),ALL_RELEASES=1)
+
+like-a-mac := $(CURDIR)/tools/make/like-a-mac
+can-imitate := $(shell $(like-a-mac))
+
+test-like-a-mac: ## Runs the tests of Python and JavaScript in an imitation of a Mac
+	@+$(call run-suites,$(mac-suites))
+
+# On Linux, these tests need /proc: one runs Cargo, and one must tell that it was not forked.
+need-proc := test_package.py::test_pip_finds_the_package test_workers.py::test_the_program_keeps_its
+
+# This leaves out the tests that need Linux or /proc. `make test` runs them.
+test-python-mac: $(if $(can-imitate),extension $(VENV)/checked recordings)
+ifneq ($(can-imitate),)
+	$(like-a-mac) $(BIN)/python -m pytest -q -m 'not deep and not linux' \
+		$(need-proc:%=--deselect python/tests/%) $(ONLY)
+else
+	$(call skip,the namespaces of Linux)
+endif
+
+test-js-mac: $(if $(and $(can-imitate),$(NODE)),examples-js js/prebuilt/msgpack.cjs recordings)
+ifneq ($(and $(can-imitate),$(NODE)),)
+	cd js && NODE_OPTIONS='--require $(CURDIR)/js/test/like-a-mac.js' $(like-a-mac) npm -s test
+else
+	$(call skip,Node.js and the namespaces of Linux)
+endif
 
 # This is empty in a tarball, in a shallow clone, and on other systems.
 can-compat := $(and $(filter Linux,$(plasmid_host)),$(wildcard .git),\
