@@ -2,6 +2,7 @@
 // Waiting for `waitReady`, `waitJoined` and `waitSeen`. No thread blocks, because it could not be
 // aborted, and would keep the host open after its `Worker` was terminated.
 
+const { setImmediate } = require('node:timers/promises')
 const { checkInteger, checkSignal } = require('./arguments.js')
 const { throwIfAborted } = require('./errors.js')
 
@@ -20,13 +21,17 @@ async function waitUntil(news, check, { timeout, signal }) {
   checkSignal(signal)
   for (;;) {
     throwIfAborted(signal)
+    if (check(false)) return
     const remaining = deadline - performance.now()
-    if (check(remaining <= 0)) return
+    if (remaining <= 0) break
     // The timer also keeps the process running.
     const timer = setTimeout(() => news.wake(), Math.min(remaining, MAX_DELAY_MS))
     await news.wait(signal)
     clearTimeout(timer)
   }
+  // Without this turn, a loop that repeats a wait with a timeout of 0 would block the event loop.
+  await setImmediate()
+  check(true)
 }
 
 exports.waitUntil = waitUntil

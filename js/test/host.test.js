@@ -280,6 +280,17 @@ test('waitSeen succeeds if the host is closed after the peer has the version', a
   await seen
 })
 
+test('repeated waits without any time let the event loop run', async () => {
+  const [host, peer] = [new Host(), new Host()]
+  const version = host.set('key', 'value')
+  setImmediate(() => {
+    while (host.ackedBy(version) === 0) gossip(host, peer)
+  })
+  await host.waitSeen({ version, timeout: 0 }).catch(() => {})
+  await host.waitSeen({ version, timeout: 0 })
+  assert.equal(peer.get('key', { participant: host.id }), 'value')
+})
+
 test('a shared key tells its remaining TTL', () => {
   const host = new Host('a')
   host.tick(1000)
