@@ -52,6 +52,7 @@ __all__ = [
     "_Messages",
     "_News",
     "_Receipt",
+    "_Tickets",
     "_Watch",
     "__version__",
     "_option_types",
