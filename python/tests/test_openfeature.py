@@ -81,8 +81,10 @@ def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None
     host = plasmid.Host("a", encoding=encoding)
     host.shared.update({"json": '"dark"', "plain": "dark", "on": True, "number": 3})
     provider = Provider(host, "")
-    for name in "json", "plain":
-        assert provider.resolve_string_details(name, "").value == "dark"
+    texts = [
+        provider.resolve_string_details(name, "").value for name in ("json", "plain", "number")
+    ]
+    assert texts == ["dark", "dark", "3"]
     assert provider.resolve_boolean_details("on", False).value is True
     assert provider.resolve_integer_details("number", 0).value == 3
     default: Any = None
@@ -90,11 +92,10 @@ def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None
     assert (details.value, details.error_code) == (default, ErrorCode.TYPE_MISMATCH)
 
 
-@pytest.mark.parametrize("encoding", ["utf8", "bytes", "json"])
 @pytest.mark.parametrize("value", [True, 10, 0.5, [1], {"b": 1}])
-def test_a_flag_of_another_type_is_no_string(encoding: Any, value: object) -> None:
-    host = plasmid.Host("a", encoding=encoding)
-    host.shared["flag"] = value if encoding == "json" else json.dumps(value)
+def test_with_the_json_encoding_a_flag_of_another_type_is_no_string(value: object) -> None:
+    host = plasmid.Host("a", encoding="json")
+    host.shared["flag"] = value
     details = Provider(host, "").resolve_string_details("flag", "default")
     assert (details.value, details.error_code) == ("default", ErrorCode.TYPE_MISMATCH)
 

@@ -132,7 +132,7 @@ class Provider(AbstractProvider):
         key = self._prefix + name
         value = self._flags.get(key)
         if value is not None and not self._is_decoded:
-            value = _decode(_text(value))
+            value = _decode(_text(value), str in types)
         if type(value) in types:
             reason = _STALE if self._is_stale else Reason.STATIC
             return FlagResolutionDetails(value, reason=reason)
@@ -158,9 +158,10 @@ def _text(value: str | bytes) -> str:
     return value if isinstance(value, str) else value.decode(errors="surrogateescape")
 
 
-def _decode(text: str) -> Any:
-    """Read the value of a node without the JSON encoding. A value that is not JSON is a string."""
+def _decode(text: str, wants_text: bool) -> Any:
+    """Read the value of a node without the JSON encoding. Any value can serve as text."""
     try:
-        return json.loads(text)
+        value = json.loads(text)
     except ValueError:
         return text
+    return text if wants_text and not isinstance(value, str) else value
