@@ -10,7 +10,6 @@ use crate::cancel::in_slices;
 use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_OK, PLASMID_TIMED_OUT, plasmid_status};
-use crate::sys;
 
 /// A notifier that signals "news" when a host has changed, so that the program need not poll. Use
 /// it in a loop with a `plasmid_changes` reader:
@@ -40,7 +39,7 @@ impl Notifier {
     fn wait(&self, wait: impl FnOnce(&News) -> Result<bool, Error>) -> Outcome {
         let is_second = self.has_waiter.swap(true, Ordering::Relaxed);
         if is_second && !self.has_warned.swap(true, Ordering::Relaxed) {
-            sys::try_warn(
+            plasmid::try_warn(
                 "two threads wait on one plasmid_news, but a change wakes only one of them: \
                  give each thread its own notifier",
             );
@@ -113,9 +112,9 @@ pub unsafe extern "C" fn plasmid_news_wake(news: *const plasmid_news) -> plasmid
 /// changed. The notifier owns the descriptor, so do not close it. The first call opens it, and
 /// fails if the process has too many open files.
 ///
-/// When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
-/// then read all changes. The descriptor is non-blocking, so an event loop can also drain it
-/// directly.
+/// When the descriptor is readable, call `plasmid_news_wait` once with a timeout of 0 to drain it,
+/// and then read all changes. Further calls do no harm. The descriptor is non-blocking, so an event
+/// loop can also drain it directly.
 ///
 /// Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor. There, call
 /// `plasmid_news_wait` in a thread, and let that thread wake the event loop.

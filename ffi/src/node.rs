@@ -38,7 +38,7 @@ fn start(settings: Settings, keeps_events: bool) -> Outcome<Arc<Node>> {
     }
     let node = NodeBuilder::from(settings).start()?;
     if !keeps_events {
-        node.set_printer(Some(crate::sys::try_warn));
+        node.set_printer(Some(plasmid::try_warn));
     }
     Ok(Arc::new(node))
 }
@@ -59,6 +59,7 @@ fn start(settings: Settings, keeps_events: bool) -> Outcome<Arc<Node>> {
 /// - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
 /// - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
 ///   allowed for nodes.
+/// - `PLASMID_INTERNAL`: the process forbids threads, or has too many. A gossiper needs none.
 /// - The errors of `plasmid_host_new`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_new(
@@ -148,7 +149,7 @@ pub unsafe extern "C" fn plasmid_node_owning_host(
 
 /// Block until the node has found another node and received that node's entire state, for at most
 /// `timeout_ms`. `UINT64_MAX` means no timeout. Most programs need `plasmid_node_wait_ready`
-/// instead.
+/// instead. An event loop can call either with a timeout of 0.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
@@ -234,6 +235,9 @@ pub unsafe extern "C" fn plasmid_node_wait_closed(
 /// one leaves when it is closed.
 ///
 /// A node that is later started with the same file rejoins with an empty map.
+///
+/// An event loop takes three steps instead: `plasmid_host_leave`, a `plasmid_receipt` for the
+/// entire state, and then `plasmid_node_begin_close`.
 ///
 /// Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
 /// even then.

@@ -61,25 +61,6 @@ mod unix {
         Some(OsStr::from_bytes(bytes))
     }
 
-    /// Prints a warning, unless standard error is full or closed. Returns whether it did.
-    pub(crate) fn try_warn(text: &str) -> bool {
-        // A longer line could block, although a pipe has some room.
-        let mut line = format!("plasmid: {text}").into_bytes();
-        line.truncate(libc::PIPE_BUF - 1);
-        line.push(b'\n');
-        let mut stderr =
-            libc::pollfd { fd: libc::STDERR_FILENO, events: libc::POLLOUT, revents: 0 };
-        // SAFETY: both pointers are valid for their lengths.
-        unsafe {
-            libc::poll(&raw mut stderr, 1, 0);
-            // macOS cannot poll every device, and then reports `POLLNVAL`.
-            matches!(stderr.revents, libc::POLLOUT | libc::POLLNVAL)
-                // With `FD_CLOEXEC`, a socket or a file has probably reused the number.
-                && libc::fcntl(stderr.fd, libc::F_GETFD) == 0
-                && libc::write(stderr.fd, line.as_ptr().cast(), line.len()) > 0
-        }
-    }
-
     /// Makes `exit` call a function. This fails only if memory is exhausted.
     pub(crate) const RUN_AT_EXIT: Option<fn(extern "C" fn())> = Some(|hook| {
         // SAFETY: the hook is a function of this library, which stays loaded.
@@ -124,16 +105,10 @@ mod unix {
 #[cfg(not(unix))]
 mod without_unix {
     use std::ffi::OsStr;
-    use std::io::Write as _;
 
     /// Converts bytes into a string of the operating system, if they are UTF-8.
     pub(crate) fn os_str(bytes: &[u8]) -> Option<&OsStr> {
         std::str::from_utf8(bytes).ok().map(OsStr::new)
-    }
-
-    /// Prints a warning, and returns whether it did. A pipe cannot be polled, so it can block.
-    pub(crate) fn try_warn(text: &str) -> bool {
-        writeln!(std::io::stderr(), "plasmid: {text}").is_ok()
     }
 
     /// Such a hook would run when all other threads have ended.

@@ -45,7 +45,7 @@ pub enum Error {
     Entropy,
     /// The process has too many open files.
     Descriptors,
-    /// The operating system could not start a thread.
+    /// The operating system could not start a thread. A [`Gossiper`](crate::Gossiper) needs none.
     Threads,
     /// A node cannot use an address, or its cluster name is empty. The text gives the reason.
     Address(String),
@@ -243,15 +243,19 @@ impl fmt::Display for Error {
             Error::Forked => f.write_str(
                 "the host belongs to the parent process; create a host with a new id after a fork",
             ),
-            Error::Closed => f.write_str("the host is closed: create a new host to write"),
+            Error::Closed => {
+                f.write_str("the host is closed, so it no longer changes: create a new one")
+            }
             Error::Panicked => f.write_str("an earlier call has panicked, so the host is unusable"),
             Error::Entropy => f.write_str(sys::NO_ENTROPY),
             Error::Descriptors => {
                 f.write_str("too many open files: close some, or raise the limit (ulimit -n)")
             }
-            Error::Threads => {
-                f.write_str("too many threads: stop some, or raise the limit (ulimit -u)")
-            }
+            Error::Threads => f.write_str(
+                "cannot start a thread, because this process forbids threads or has too many: \
+                 allow more (ulimit -u, or `insecure-fork-wanted` in HAProxy), or use a gossiper, \
+                 which needs no thread",
+            ),
             Error::Address(text) | Error::TimedOut(text) | Error::Refused { text, .. } => {
                 f.write_str(text)
             }

@@ -7,7 +7,7 @@
 //! | clocks, entropy, environment, checksum, compression | `native` | `native` | `wasm` |
 //! | `Parking`, where a thread sleeps | `unix` | `windows` | `wasm` |
 //! | `files` and `Pipe` | `unix` | `portable` | `portable` |
-//! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
+//! | `net`, `spawn` and `try_warn`, for nodes | `unix` | `windows` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
 //!
 //! Each descriptor that outlasts a call is [`Owned`], which knows about forks.
@@ -75,6 +75,10 @@ pub(crate) mod sync {
 pub(crate) mod exports {
     #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub use crate::sys::native::ZSTD;
+    #[cfg(all(feature = "node", unix))]
+    pub use crate::sys::unix::{thread_builder, try_warn};
     #[cfg(all(target_family = "wasm", target_os = "unknown"))]
     pub use crate::sys::wasm::set_platform;
+    #[cfg(all(feature = "node", windows))]
+    pub use crate::sys::windows::{thread_builder, try_warn};
 }

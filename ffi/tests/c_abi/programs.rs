@@ -10,8 +10,16 @@ use crate::toolchain::{
 };
 
 /// The programs in tests/c that have a test of their own.
-const SPECIAL: [&str; 7] =
-    ["neighbours", "no_exceptions", "node_starts", "panic", "plugin_loader", "replay", "sanitized"];
+const SPECIAL: [&str; 8] = [
+    "neighbours",
+    "no_exceptions",
+    "no_threads",
+    "node_starts",
+    "panic",
+    "plugin_loader",
+    "replay",
+    "sanitized",
+];
 
 /// Builds all other programs in tests/c. Each takes a scratch directory as its argument.
 pub(crate) fn build_programs() -> Vec<PathBuf> {
@@ -51,6 +59,12 @@ fn programs_succeed_with_the_shared_library() {
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
 fn nodes_leak_nothing() {
     run(&mut Command::new(build("tests/c/node_starts.c", C99, Linking::Shared, &[])));
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "replaces a function of the C library")]
+fn a_program_that_forbids_threads_is_told_of_the_gossiper() {
+    run(&mut Command::new(build("tests/c/no_threads.c", C99, Linking::Shared, &[])));
 }
 
 #[test]

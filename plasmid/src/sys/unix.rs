@@ -11,8 +11,14 @@ mod parking;
 mod pipe;
 #[cfg(feature = "node")]
 mod spawn;
+#[cfg(feature = "node")]
+mod stderr;
 
 pub(crate) use self::parking::{CAN_PARK, Parking};
 pub(crate) use self::pipe::{EndedPipe, HAS_PIPES, Pipe};
 #[cfg(feature = "node")]
 pub(crate) use self::spawn::spawn;
+#[cfg(feature = "node")]
+pub use self::spawn::thread_builder;
+#[cfg(feature = "node")]
+pub use self::stderr::try_warn;

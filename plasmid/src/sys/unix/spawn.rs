@@ -5,6 +5,9 @@ use std::thread::{self, JoinHandle};
 
 use nix::sys::signal::{SigSet, SigmaskHow};
 
+/// The stack that the code of a thread can use.
+const STACK_BYTES: usize = 2 << 20;
+
 /// Starts a thread in which all signals are blocked. The program's signal handlers then never run
 /// in it, and SIGPIPE cannot kill the process.
 pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> io::Result<JoinHandle<()>> {
@@ -15,9 +18,38 @@ pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> io::Resu
 fn spawn_boxed(name: &str, run: Box<dyn FnOnce() + Send>) -> io::Result<JoinHandle<()>> {
     // The thread inherits the mask.
     let before = SigSet::all().thread_swap_mask(SigmaskHow::SIG_SETMASK);
-    let thread = thread::Builder::new().name(name.into()).spawn(run);
+    let thread = thread_builder().name(name.into()).spawn(run);
     if let Ok(before) = before {
         let _ = before.thread_set_mask();
     }
     thread
+}
+
+/// Returns a builder for a thread whose stack is large enough in any program.
+#[doc(hidden)]
+pub fn thread_builder() -> thread::Builder {
+    thread::Builder::new().stack_size(STACK_BYTES + thread_local_bytes())
+}
+
+/// The size of the thread-local variables of the program and its libraries. glibc takes them out
+/// of the stack of each new thread.
+#[cfg(target_os = "linux")]
+fn thread_local_bytes() -> usize {
+    use findshlibs::{Segment as _, SharedLibrary as _, TargetSharedLibrary};
+
+    let mut bytes = 0;
+    TargetSharedLibrary::each(|library| {
+        for segment in library.segments() {
+            if segment.name() == "TLS" {
+                bytes += segment.len();
+            }
+        }
+    });
+    bytes
+}
+
+/// Other systems keep thread-local variables outside the stack.
+#[cfg(not(target_os = "linux"))]
+const fn thread_local_bytes() -> usize {
+    0
 }
