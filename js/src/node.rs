@@ -149,6 +149,6 @@ fn spawn(
         Ok(()) => deferred.resolve(|_| Ok(())),
         Err(error) => deferred.reject(error),
     };
-    std::thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
+    plasmid::thread_builder().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
     Ok(promise)
 }

@@ -1,7 +1,6 @@
 //! The ways to block. All of them let Ctrl-C through, and let other threads and greenlets run.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use plasmid::{Error, Host, News};
@@ -74,7 +73,7 @@ pub(crate) fn interruptible<R: Send + 'static>(
     let (sender, mut receiver) = mpsc::channel();
     // Sending fails after Ctrl-C, because the receiver is gone.
     let run = move || drop(sender.send(catch_panic(work)));
-    thread::Builder::new().spawn(run).map_err(|_| CallError::Host(Error::Threads))?;
+    plasmid::thread_builder().spawn(run).map_err(|_| CallError::Host(Error::Threads))?;
     let time = if hub.is_some() { Duration::ZERO } else { SIGNAL_INTERVAL };
     loop {
         let receiver = &mut receiver;

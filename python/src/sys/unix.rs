@@ -64,7 +64,7 @@ pub(crate) fn run_before_sigterm(work: extern "C" fn()) -> io::Result<()> {
         return Ok(());
     }
     let (mut reader, writer) = io::pipe()?;
-    thread::Builder::new().name("plasmid-term".into()).spawn(move || {
+    plasmid::thread_builder().name("plasmid-term".into()).spawn(move || {
         block_signals();
         if reader.read_exact(&mut [0]).is_ok() {
             TERMINATING_PROCESS.store(std::process::id(), Ordering::SeqCst);
