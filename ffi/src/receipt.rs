@@ -30,6 +30,11 @@ fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
 /// but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
 /// A `timeout_ms` of `UINT64_MAX` means no timeout.
 ///
+/// A wait that has timed out goes on for ten seconds. A call with the same `version` and `peers`
+/// then continues it, so repeated short waits end as one long wait does. A wait for the entire
+/// state starts anew if this host has written meanwhile. An event loop that keeps writing uses a
+/// `plasmid_receipt`.
+///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
 ///   text names a host that has not confirmed the state. Signals do not affect a
@@ -62,7 +67,7 @@ pub struct plasmid_receipt {
 impl_handle!(plasmid_receipt, Mutex<WaitSeen>);
 
 /// Start to collect confirmations, without blocking. `version` and `peers` are those of
-/// `plasmid_host_wait_seen`.
+/// `plasmid_host_wait_seen`. Like that function, this continues a wait that has just timed out.
 ///
 /// Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
 /// keeps asking its peers while a receipt exists.

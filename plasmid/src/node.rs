@@ -61,7 +61,7 @@ pub use crate::node::stats::Stats;
 /// [closes](Node::close) it.
 ///
 /// In a [forked child](crate::was_forked), an inherited node does not run. It has no events, and
-/// its statistics are zero.
+/// its statistics are zero. The first read of its host prints a warning to standard error.
 pub struct Node {
     host: Host,
     mailbox: Arc<Mailbox>,
@@ -148,7 +148,8 @@ impl Node {
 
     /// Waits until this node has completed a round with a peer, and so has received that peer's
     /// state. A node on this machine that is starting too does not count while a seed has yet to
-    /// answer. Most programs need [`wait_ready`](Node::wait_ready) instead.
+    /// answer. Most programs need [`wait_ready`](Node::wait_ready) instead. An event loop can
+    /// call either with a timeout of zero.
     ///
     /// # Errors
     ///
@@ -261,6 +262,10 @@ impl Node {
     /// departure, or all of them if there are fewer.
     ///
     /// A node that is later started with the same file rejoins with an empty map.
+    ///
+    /// An event loop takes three steps instead: [`Host::leave`], a
+    /// [`begin_wait_seen`](Host::begin_wait_seen) for the whole state, and then
+    /// [`begin_close`](Node::begin_close).
     ///
     /// # Errors
     ///

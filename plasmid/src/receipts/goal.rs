@@ -26,6 +26,8 @@ pub(crate) struct Goal {
     pub(crate) wants_store: bool,
     /// The wait ignores refused updates unless they are from this writer. `None` means this host.
     pub(crate) writer: Option<ShortId>,
+    /// The number of writes that the host had made when the program asked for its whole state.
+    pub(crate) writes: Option<u64>,
 }
 
 /// The answer of one peer. `None` until it has given one.
@@ -72,7 +74,13 @@ impl Confirmations {
 impl Goal {
     /// A goal for the host's whole state. It gets its ticket when the wait begins.
     pub(crate) const fn new(quorum: Quorum) -> Self {
-        Goal { ticket: 0, version: None, quorum, wants_store: false, writer: None }
+        Goal { ticket: 0, version: None, quorum, wants_store: false, writer: None, writes: None }
+    }
+
+    /// Whether the program asks for the same again with `later`, and has written nothing new that
+    /// this goal would miss.
+    pub(crate) fn is_repeated_by(&self, later: &Goal) -> bool {
+        *self == Goal { ticket: self.ticket, ..later.clone() }
     }
 
     /// Whether the two goals differ at most in how new a state they need.

@@ -1,9 +1,20 @@
 //! The registry of pending *waits*: calls that block until peers confirm this host's data.
+//!
+//! A wait that has timed out is *paused*: it stays pending for a while without a caller. So the
+//! peers are still asked, and the next call can resume it. Otherwise each of many short calls would
+//! ask anew, and would end before the answer arrives.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use crate::receipts::goal::Goal;
+
+/// For how long a wait stays paused.
+const MAX_PAUSE: Duration = Duration::from_secs(10);
+
+/// The maximum number of paused waits. A further one ends the oldest.
+const MAX_PAUSED: usize = 64;
 
 /// The pending waits of one host.
 #[derive(Debug, Default)]
@@ -13,6 +24,15 @@ pub(crate) struct Waiters {
     /// The length of `waiting`.
     len: AtomicUsize,
     waiting: Mutex<Vec<Arc<Goal>>>,
+    /// Oldest first. Their goals are also in `waiting`. Lock this first, if both are needed.
+    paused: Mutex<Vec<PausedWait>>,
+}
+
+#[derive(Debug)]
+struct PausedWait {
+    goal: Arc<Goal>,
+    /// The time of the first tick during the pause.
+    since: Option<Duration>,
 }
 
 impl Waiters {
@@ -32,6 +52,37 @@ impl Waiters {
         self.len.store(waiting.len(), Ordering::SeqCst);
     }
 
+    /// Keeps a wait pending, although its caller is gone.
+    pub(crate) fn pause(&self, goal: Arc<Goal>) {
+        let mut paused = self.paused();
+        if paused.len() == MAX_PAUSED {
+            self.unregister(&paused.remove(0).goal);
+        }
+        paused.push(PausedWait { goal, since: None });
+    }
+
+    /// Takes over a paused wait that covers all that `wanted` needs.
+    pub(crate) fn resume(&self, wanted: &Goal) -> Option<Arc<Goal>> {
+        let mut paused = self.paused();
+        let position = paused.iter().position(|wait| wait.goal.is_repeated_by(wanted))?;
+        Some(paused.remove(position).goal)
+    }
+
+    /// Ends the waits that have been paused for too long. Returns whether there were any.
+    pub(crate) fn end_long_pauses(&self, now: Duration) -> bool {
+        let mut paused = self.paused();
+        let count = paused.len();
+        paused.retain_mut(|wait| {
+            let since = *wait.since.get_or_insert(now);
+            let is_over = now.abs_diff(since) >= MAX_PAUSE;
+            if is_over {
+                self.unregister(&wait.goal);
+            }
+            !is_over
+        });
+        paused.len() < count
+    }
+
     /// Whether any wait is pending. This runs for every gossip message, so it takes no lock.
     pub(crate) fn is_any(&self) -> bool {
         self.len.load(Ordering::SeqCst) > 0
@@ -49,5 +100,9 @@ impl Waiters {
 
     fn waiting(&self) -> MutexGuard<'_, Vec<Arc<Goal>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn paused(&self) -> MutexGuard<'_, Vec<PausedWait>> {
+        self.paused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

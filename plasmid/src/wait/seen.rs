@@ -1,6 +1,7 @@
 //! Waits until a host's state has been replicated to other hosts.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use plasmid_core::Status;
@@ -38,6 +39,11 @@ impl Host {
     /// are fewer. The call always waits for at least one. These can all run on this machine:
     /// [`wait_seen_by`](Host::wait_seen_by) can demand more.
     ///
+    /// A wait that has timed out goes on for ten seconds. A call with the same `version` and
+    /// `peers` then continues it, so repeated short waits end as one long wait does. A wait for the
+    /// whole state starts anew if this host has written meanwhile. An event loop that keeps writing
+    /// uses [`begin_wait_seen`](Host::begin_wait_seen).
+    ///
     /// # Errors
     ///
     /// [`Error::TimedOut`] after `timeout`, with the id of a host that has not confirmed the data.
@@ -70,8 +76,13 @@ impl Host {
         if waiting.wait(Some(timeout), false)? { Ok(()) } else { Err(waiting.timed_out()?) }
     }
 
-    /// Starts a [`wait_seen`](Host::wait_seen) without blocking.
-    #[doc(hidden)]
+    /// Starts a [`wait_seen`](Host::wait_seen) without blocking. An event loop keeps the result,
+    /// and calls [`WaitSeen::wait_or_signal`] with a timeout of zero whenever the host's
+    /// [`News`](crate::News) is signalled.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn begin_wait_seen(
         &self,
         version: Option<u64>,
@@ -80,9 +91,12 @@ impl Host {
         self.begin_wait_seen_by(version, counted(peers))
     }
 
-    /// Starts a [`wait_seen_by`](Host::wait_seen_by) without blocking. Language bindings use this
-    /// to react to Ctrl-C while they wait.
-    #[doc(hidden)]
+    /// Starts a [`wait_seen_by`](Host::wait_seen_by) without blocking.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`begin_wait_seen`](Host::begin_wait_seen). [`Error::Option`] if `quorum` needs
+    /// machines, and the host has no node.
     pub fn begin_wait_seen_by(
         &self,
         version: Option<u64>,
@@ -93,9 +107,15 @@ impl Host {
             let text = "only a node knows the machines of its peers: leave out `machines`";
             return Err(InvalidOption(text.into()).into());
         }
-        // Peers do not acknowledge single shared writes. So wait for the whole state instead.
-        let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
-        Ok(self.announce_wait(Goal { version, ..Goal::new(quorum) }))
+        let goal = self.read(|host| match version {
+            // Peers do not acknowledge single shared writes. Those need the whole state.
+            Some(at) if !host.is_shared_version(at) => Goal { version, ..Goal::new(quorum) },
+            _ => Goal { writes: Some(host.written_count()), ..Goal::new(quorum) },
+        })?;
+        Ok(match self.waiters().resume(&goal) {
+            Some(paused) => self.wait_for(paused),
+            None => self.announce_wait(goal),
+        })
     }
 
     /// Starts a wait for the whole state, in which members with a disk confirm only what they have
@@ -131,8 +151,12 @@ impl Host {
     }
 
     pub(crate) fn begin_wait(&self, goal: Goal) -> WaitSeen {
+        self.wait_for(self.waiters().register(goal))
+    }
+
+    fn wait_for(&self, goal: Arc<Goal>) -> WaitSeen {
         let signal = self.lock().wakeups.add_wait();
-        WaitSeen { host: self.clone(), goal: self.waiters().register(goal), signal }
+        WaitSeen { host: self.clone(), goal, signal, has_timed_out: AtomicBool::new(false) }
     }
 
     /// Runs a query on the *receipts*, which record how much of this host's state each peer holds.
@@ -155,13 +179,14 @@ fn counted(peers: Option<u64>) -> Quorum {
     peers.map_or_else(Quorum::default, |count| Quorum::default().peers(count))
 }
 
-/// A pending call of [`Host::wait_seen`].
-#[doc(hidden)]
+/// A pending call of [`Host::wait_seen`]. It collects confirmations until it is dropped.
 #[derive(Debug)]
 pub struct WaitSeen {
     host: Host,
     goal: Arc<Goal>,
     signal: Arc<Signal>,
+    /// Whether the last result was [`Error::TimedOut`], after which the program may ask again.
+    has_timed_out: AtomicBool,
 }
 
 /// The answers to a [`WaitSeen`] so far.
@@ -197,6 +222,7 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
+        self.has_timed_out.store(false, Ordering::Relaxed);
         let deadline = WaitDeadline::after(timeout);
         let mut is_interrupted = false;
         loop {
@@ -244,6 +270,7 @@ impl WaitSeen {
     /// # Errors
     ///
     /// [`Error::Panicked`].
+    #[doc(hidden)]
     pub fn answers(&self) -> Result<Answers, Error> {
         self.host.query(|host, receipts| {
             let count = self.goal().confirmations(host, receipts);
@@ -260,11 +287,13 @@ impl WaitSeen {
     }
 
     /// Builds the [`Error::TimedOut`] for this wait, which describes the missing confirmations.
+    /// If the wait is then dropped, the next [`Host::wait_seen`] can continue it.
     ///
     /// # Errors
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
+        self.has_timed_out.store(true, Ordering::Relaxed);
         let goal = self.goal();
         let count @ Confirmations { needed, .. } = &self.confirmations()?;
         let thing = match goal.version {
@@ -336,6 +365,14 @@ impl WaitSeen {
 
 impl Drop for WaitSeen {
     fn drop(&mut self) {
-        self.host.waiters().unregister(&self.goal);
+        if self.host.is_inherited() {
+            // A thread of the parent may have held the lock of the waiters during the fork.
+            return;
+        }
+        if *self.has_timed_out.get_mut() {
+            self.host.waiters().pause(self.goal.clone());
+        } else {
+            self.host.waiters().unregister(&self.goal);
+        }
     }
 }

@@ -304,3 +304,85 @@ fn a_peer_that_refuses_the_key_of_another_host_confirms_one_that_is_always_rewri
     }
     assert!(is_seen(&waiting));
 }
+
+/// Makes a call that does not block, and returns whether it has succeeded.
+fn has_peer_all(host: &Host) -> bool {
+    match host.wait_seen(None, None, Duration::ZERO) {
+        Ok(()) => true,
+        Err(Error::TimedOut(_)) => false,
+        Err(error) => panic!("{error}"),
+    }
+}
+
+/// Runs the two rounds that confirm a host's whole state.
+fn confirm(connection: &mut Connection) {
+    connection.gossip();
+    connection.gossip();
+}
+
+#[test]
+fn repeated_short_waits_end_as_one_long_wait_does() {
+    let a = host("a");
+    let b = host("b");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    a.shared().set("k", "v").expect("within the limits");
+    assert!(!has_peer_all(&a));
+    // The writes of other hosts do not start the wait anew.
+    b.set("load", "17").expect("within the limits");
+    connection.gossip();
+    assert!(!has_peer_all(&a));
+    connection.gossip();
+    assert!(has_peer_all(&a));
+    assert!(!has_peer_all(&a), "a wait that has succeeded is not continued");
+}
+
+#[test]
+fn a_repeated_wait_covers_the_writes_since_the_last_call() {
+    let a = host("a");
+    let b = host("b");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    type Write = fn(&Host) -> Result<(), Error>;
+    let writes: [Write; 4] = [
+        |host| host.set("k", "v").map(drop),
+        |host| host.shared().set("k", "v").map(drop),
+        |host| host.broadcast("topic", "v"),
+        |host| host.add_to_total(b"hits/", b"ada", 1, TIMEOUT).map(drop),
+    ];
+    a.tick().expect("a host");
+    b.tick().expect("a host");
+    for write in writes.into_iter().cycle().take(2 * writes.len()) {
+        assert!(!has_peer_all(&a));
+        confirm(&mut connection);
+        write(&a).expect("within the limits");
+        assert!(!has_peer_all(&a), "b lacks the write");
+        confirm(&mut connection);
+        assert!(has_peer_all(&a));
+    }
+}
+
+#[test]
+fn repeated_waits_signal_an_event_loop_only_when_they_begin_and_expire() {
+    let a = host("a");
+    let tick = |second: u64| a.tick_at(Duration::from_secs(1_766_000_000 + second));
+    tick(0).expect("a host");
+    let version = a.set("k", "v").expect("within the limits");
+    let news = a.news().expect("a notifier");
+    let is_signalled = || news.wait(Some(Duration::ZERO)).expect("an open host");
+    let ask = || {
+        for version in [None, Some(version)] {
+            a.wait_seen(version, None, Duration::ZERO).expect_err("the host is alone");
+        }
+    };
+    ask();
+    assert!(is_signalled());
+    ask();
+    assert!(!is_signalled());
+
+    tick(1).expect("a host");
+    tick(10).expect("a host");
+    assert!(!is_signalled());
+    tick(11).expect("a host");
+    assert!(is_signalled());
+    ask();
+    assert!(is_signalled(), "new waits have begun");
+}
