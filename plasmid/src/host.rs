@@ -50,7 +50,7 @@ struct Inner {
     is_closed: AtomicBool,
     /// Set while a closing node waits for its peers to get its last writes.
     refuses_writes: AtomicBool,
-    /// Whether a node or the program takes the host's warnings.
+    /// Whether the program takes the host's warnings.
     keeps_warnings: AtomicBool,
     waiters: Waiters,
     /// A descriptor that all [`News`](crate::News) of this host keep in reserve.
@@ -261,6 +261,10 @@ impl Host {
         // Advance the clock even if the file has failed, because the host still gossips. With a
         // stopped clock, it would report silent participants to its peers as alive.
         self.inner.host.write(|host| host.tick(now))?;
+        if self.waiters().end_long_pauses(now) {
+            // An event loop that still waits must ask again, or no confirmation would wake it.
+            self.lock().wakeups.wake_readers();
+        }
         self.report_warnings();
         self.with_store(Store::maintain)
     }
@@ -272,8 +276,7 @@ impl Host {
         &self,
         clock: Arc<dyn Fn() -> Duration + Send + Sync>,
     ) -> Result<(), Error> {
-        // The node turns the warnings into events.
-        self.keep_warnings();
+        self.node_parts().informed_process.get_or_init(|| sys::forks().into());
         self.tick_at(clock())?;
         self.lock().write(|host| host.follow_clock(clock))
     }
@@ -436,6 +439,9 @@ impl fmt::Debug for Host {
 /// The parts of a node that the calls of its host need.
 #[derive(Debug, Default)]
 pub(crate) struct NodeParts {
+    /// The last process that knows whether the node runs in it, as its number of forks. That is the
+    /// process that has started the node, or a child that was warned. Empty without a node.
+    informed_process: OnceLock<AtomicU64>,
     /// The directory that stores each shared write. A node sets it when it starts.
     pub(crate) data_dir: OnceLock<DataDir>,
     /// The number of failed attempts to write to the state file or the data directory.
@@ -443,6 +449,10 @@ pub(crate) struct NodeParts {
 }
 
 impl NodeParts {
+    fn has_node(&self) -> bool {
+        self.informed_process.get().is_some()
+    }
+
     /// Counts `error` if it is about a file.
     pub(crate) fn count_error(&self, error: &Error) {
         let is_storage = matches!(error, Error::File { .. });

@@ -8,7 +8,6 @@
 //! the token `Python<'_>`, which every use of a Python object needs. Do not call `Python::attach`
 //! in them.
 
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, LockResult, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::time::Instant;
 
@@ -20,9 +19,6 @@ use crate::error::{CallError, catch_panic};
 use crate::node_log::{self, NodeLog};
 use crate::text::OutputType;
 use crate::wait::interruptible;
-
-const INHERITED: &str = "this process has inherited the node through a fork, so it reads values \
-                         that never change: start a new node after the fork";
 
 /// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
@@ -38,8 +34,6 @@ struct HostOwner {
     /// Limits the lines that this binding adds to the log. The host limits its own warnings.
     throttle: Mutex<Throttle>,
     created: Instant,
-    /// The last forked process that was warned of reading the node.
-    warned_child: AtomicU32,
 }
 
 impl Drop for HostOwner {
@@ -130,13 +124,7 @@ impl HostOwner {
 impl HostHandle {
     pub(crate) fn new(host: plasmid::Host, node: Option<Arc<NodeLog>>, output: OutputType) -> Self {
         host.keep_warnings();
-        let owner = HostOwner {
-            host,
-            node,
-            throttle: Mutex::default(),
-            created: Instant::now(),
-            warned_child: AtomicU32::default(),
-        };
+        let owner = HostOwner { host, node, throttle: Mutex::default(), created: Instant::now() };
         HostHandle { owner: Arc::new(owner), output }
     }
 
@@ -211,14 +199,13 @@ impl HostHandle {
         result.inspect(|_| self.warn_if_inherited(py))
     }
 
-    /// Logs one warning in each process that reads a node of its parent.
+    /// Logs the host's warning that this process reads a node of its parent.
     #[inline]
-    pub(crate) fn warn_if_inherited(&self, py: Python<'_>) {
-        if self.is_forked() && self.owner.node.is_some() {
-            let process = std::process::id();
-            if self.owner.warned_child.swap(process, Ordering::Relaxed) != process {
-                self.owner.log(py, INHERITED);
-            }
+    fn warn_if_inherited(&self, py: Python<'_>) {
+        if self.is_forked()
+            && let Some(text) = self.inner().take_fork_warning()
+        {
+            self.owner.log(py, &text);
         }
     }
 

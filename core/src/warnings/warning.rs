@@ -97,6 +97,8 @@ pub enum Warning {
     SlowLink { peer: Vec<u8> },
     /// The program has sent a message, which this member mistakes for a key.
     MemberPredatesMessages { id: Vec<u8> },
+    /// A forked child reads the node of its parent.
+    InheritedNode,
 
     /// A problem with something that the core does not know, such as an option or a directory. The
     /// code that finds it has worded it.
@@ -143,6 +145,7 @@ impl Warning {
             Warning::Stalled { .. } => "stalled",
             Warning::SlowLink { .. } => "slow link",
             Warning::MemberPredatesMessages { .. } => "old member",
+            Warning::InheritedNode => "inherited node",
             Warning::Other { subject, .. } => subject,
         }
     }
@@ -370,6 +373,10 @@ impl fmt::Display for Warning {
                  messages as keys with binary values, and can fail on them. Upgrade all members \
                  before any sends messages",
                 id.escape_ascii()
+            ),
+            Warning::InheritedNode => f.write_str(
+                "this process has inherited the node through a fork, so it reads values that never \
+                 change: start a new node after the fork",
             ),
             Warning::Other { text, .. } => f.write_str(text),
         }

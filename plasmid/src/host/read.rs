@@ -102,6 +102,7 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn read<R>(&self, work: impl FnOnce(&plasmid_core::Host) -> R) -> Result<R, Error> {
+        self.warn_if_inherited();
         let free = self.lock().try_begin_read().ok().flatten();
         let host = match free.filter(|host| !host.is_behind()) {
             Some(host) => host,
@@ -133,6 +134,7 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
+        self.warn_if_inherited();
         Ok(match self.lock().try_begin_read()? {
             Some(host) if !host.is_behind() || self.is_inherited() => Ok(work(&host)),
             _ => Err(work),
