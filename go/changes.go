@@ -32,7 +32,7 @@ const (
 	Conflict Kind = C.PLASMID_CHANGE_CONFLICT
 	// Reset means: discard everything that you have read. The whole state follows.
 	Reset Kind = C.PLASMID_CHANGE_RESET
-	// Suspect means that a program has marked the participant as doubtful. A node never does.
+	// Suspect means that the participant may not be running. See [StateSuspect].
 	Suspect Kind = C.PLASMID_CHANGE_SUSPECT
 	// Fail means that the participant's process has probably exited.
 	Fail Kind = C.PLASMID_CHANGE_FAIL

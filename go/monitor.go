@@ -16,7 +16,9 @@ type State int
 const (
 	// StateAlive means that the member is reachable, as far as this node knows.
 	StateAlive State = C.PLASMID_MEMBER_ALIVE
-	// StateSuspect means that a gossiper or a program doubts the member. A node never does.
+	// StateSuspect means that the member may not be running. A node says so only of a member that
+	// is known from a state file, and that nobody has heard since. A gossiper or a program can
+	// also doubt other members.
 	StateSuspect State = C.PLASMID_MEMBER_SUSPECT
 	// StateFailed means that the member's process has probably exited.
 	StateFailed State = C.PLASMID_MEMBER_FAILED

@@ -70,7 +70,8 @@ enum class Presence : std::uint32_t {
 enum class MemberState : std::uint32_t {
   /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// A gossiper or a program has marked the member as doubtful. A node never does.
+  /// The member may not be running. A node says so only of a member that is known from a state
+  /// file, and that nobody has heard since. A gossiper or a program can also doubt other members.
   suspect = PLASMID_MEMBER_SUSPECT,
   /// The member does not answer. Its process has probably ended.
   failed = PLASMID_MEMBER_FAILED,

@@ -41,7 +41,7 @@ pub const PLASMID_CHANGE_CONFLICT: u32 = 7;
 /// determine which changes it missed, or when the reader was given a cursor from another host.
 pub const PLASMID_CHANGE_RESET: u32 = 8;
 
-/// A program has marked the participant as doubtful. A node never does.
+/// The participant may not be running. See `PLASMID_MEMBER_SUSPECT`.
 ///
 /// A reader reports only the current liveness of a participant, not every transition. After
 /// `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless

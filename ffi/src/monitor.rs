@@ -19,7 +19,8 @@ use crate::status::{Outcome, plasmid_status};
 /// The member is running and reachable, as far as this node knows.
 pub const PLASMID_MEMBER_ALIVE: u32 = 1;
 
-/// A gossiper or a program has marked the member as doubtful. A node never does.
+/// The member may not be running. A node says so only of a member that is known from a state file,
+/// and that nobody has heard since. A gossiper or a program can also doubt other members.
 pub const PLASMID_MEMBER_SUSPECT: u32 = 2;
 
 /// The member does not answer. Its process has probably ended.
@@ -260,8 +261,8 @@ pub(crate) fn problem_lines(node: &Node) -> String {
     node.problems().into_iter().map(|text| text.replace('\n', "\\n") + "\n").collect()
 }
 
-/// Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
-/// to the struct, and the library writes at most `size` bytes.
+/// Get the statistics of a node. Pass `sizeof *stats` as `size`. The library writes at most that
+/// many bytes.
 ///
 /// `plasmid_node_counters` has these numbers and many more.
 #[unsafe(no_mangle)]

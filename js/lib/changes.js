@@ -23,7 +23,8 @@ const PAGE_SIZE = 64
  * - `join`: the participant is new to this host, or has rejoined.
  * - `leave`, `evict`: the participant has left or was evicted. All its keys are removed.
  * - `replace`: discard all keys of the participant. Its current keys follow as `set` changes.
- * - `suspect`: a program has marked the participant as doubtful. A node never does.
+ * - `suspect`: the participant may not be running. A node says so only of a member that is known
+ *   from a state file, and that nobody has heard since.
  * - `fail`: the participant does not answer. Its process has probably ended.
  * - `stop`: the participant was stopped on purpose. It can come back.
  * - `recover`: a suspect, failed or stopped participant is known to be alive again.

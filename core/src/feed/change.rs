@@ -30,7 +30,9 @@ pub enum Change<'a> {
     /// changes. This happens when the participant restarts without its earlier state, or when the
     /// reader has fallen too far behind.
     Replace(Origin<'a>),
-    /// A program has marked the participant as doubtful ([`Host::mark`](crate::Host::mark)).
+    /// The participant may not be running. A node says so only of a member that is known from a
+    /// state file, and that nobody has heard since. A gossiper or a program can also
+    /// [mark](crate::Host::mark) other members.
     ///
     /// Only the latest member state is reported. After [`Join`](Change::Join) and
     /// [`Replace`](Change::Replace), a participant is alive unless the next change reports another

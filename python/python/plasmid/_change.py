@@ -52,7 +52,7 @@ class ParticipantChange(NamedTuple, Generic[T]):
     - `"join"`: the host has learnt about the participant, or the participant has come back.
     - `"leave"`, `"evict"`: the participant is gone, and so are all its keys.
     - `"replace"`: forget all keys of the participant. Its current keys follow as `"set"`.
-    - `"suspect"`: a program has marked the participant as doubtful. A node never does.
+    - `"suspect"`: the participant may not be running. See `Member`.
     - `"fail"`: the participant does not answer. Its process has probably ended.
     - `"stop"`: the participant was stopped on purpose. It can come back.
     - `"recover"`: the participant is alive again, or was wrongly suspected.

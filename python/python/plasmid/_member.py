@@ -26,7 +26,8 @@ class Member(_Items[T]):
     `state` is one of:
 
     - `"alive"`: it answers, as far as this node knows.
-    - `"suspect"`: a gossiper or a program has marked it as doubtful. A node never does.
+    - `"suspect"`: it may not be running. A node says so only of a member that is known from a state
+      file, and that nobody has heard since. A gossiper or a program can also doubt other members.
     - `"failed"`: it does not answer. Its process has probably ended.
     - `"stopped"`: it was closed. It keeps its state in a file, so it can come back.
 
