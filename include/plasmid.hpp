@@ -39,6 +39,13 @@
 //   program, use Host::try_receive, or call the C function with handle(). For example, if a host's
 //   file may be in use, create the host with plasmid_host_new and pass it to Host::adopt.
 //
+// Event loops
+// - Poll News::fd. When it is readable, call News::try_wait, and then whichever of these you need:
+//   a loop over Changes, Messages::try_next, Diffs::try_next, Node::is_ready, Node::is_joined,
+//   Receipt::wait(0ms), Node::event(after, 0ms) and Node::wait_closed(0ms).
+// - None of them blocks. Each returns false or std::nullopt if it has nothing yet. Of these, only
+//   an unconfirmed Receipt throws PLASMID_CLOSED. examples/cpp/event_loop.cpp is such a loop.
+//
 // docs/c.md is the manual. plasmid.h defines the terms, and documents each function in full. Its
 // `_delete` functions are named delete_key here, because `delete` is a keyword.
 
@@ -262,6 +269,14 @@ inline std::string error_text(plasmid_status status, const void* handle) {
 /// Throw an Error unless `status`, the result of a call on `handle`, is PLASMID_OK.
 inline void check(plasmid_status status, const void* handle) {
   if (status != PLASMID_OK) fail(Error(status, error_text(status, handle)));
+}
+
+/// Whether a call on `handle` with a timeout of 0 has a result. A closed host has none, which is no
+/// error for an event loop.
+inline bool has_result(plasmid_status status, const void* handle) {
+  if (status == PLASMID_TIMED_OUT || status == PLASMID_CLOSED) return false;
+  check(status, handle);
+  return true;
 }
 
 /// Call `function(handle, arguments..., out, capacity, &length)`, and return the text in `out`.
@@ -703,7 +718,8 @@ enum class Presence : std::uint32_t {
 enum class MemberState : std::uint32_t {
   /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// A gossiper or a program has marked the member as doubtful. A node never does.
+  /// The member may not be running. A node says so only of a member that is known from a state
+  /// file, and that nobody has heard since. A gossiper or a program can also doubt other members.
   suspect = PLASMID_MEMBER_SUSPECT,
   /// The member does not answer. Its process has probably ended.
   failed = PLASMID_MEMBER_FAILED,
@@ -810,6 +826,8 @@ class Batch;
 class Changes;
 /// A notifier for changes.
 class News;
+/// A pending wait for the confirmations of peers.
+class Receipt;
 /// A range that waits for changes.
 class Watch;
 /// A live view of the keys with a prefix.
@@ -1172,7 +1190,8 @@ class Host {
   /// gossiping during the call.
   ///
   /// If `version` is not 0, wait for the host's own map up to that version. Otherwise wait for the
-  /// host's entire state as of this call, including shared keys.
+  /// host's entire state as of this call, including shared keys. A call that repeats one that has
+  /// just timed out continues that wait: see plasmid_host_wait_seen. An event loop uses receipt().
   ///
   /// Throws PLASMID_TIMED_OUT if `timeout` expires or a signal handler runs in this thread. The
   /// error text names a host that has not confirmed the state. Throws PLASMID_LIMIT if peers
@@ -1198,6 +1217,10 @@ class Host {
                                         version, peers, machines);
     detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
+
+  /// Start to collect confirmations, without blocking. The arguments are those of wait_seen_by().
+  [[nodiscard]] Receipt receipt(std::uint64_t version = 0, std::uint64_t peers = 0,
+                                std::uint64_t machines = 0) const;
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
   /// that have left or were evicted do not count.
@@ -1377,7 +1400,8 @@ struct GossiperOptions {
   std::uint64_t bytes_per_second = 0;
   /// For how long this member can be silent before the others show it as failed.
   std::chrono::milliseconds failure_timeout{};
-  /// Stands in for the host's option, if the host has none. A negative time evicts nobody.
+  /// For how long a member can be silent before the host evicts it. A negative time evicts nobody.
+  /// If the host's Config has such a time, that time applies instead.
   std::chrono::milliseconds evict_after{};
 };
 
@@ -1683,7 +1707,7 @@ enum class ChangeKind : std::uint32_t {
   /// This happens when the reader is so far behind that the host cannot determine which changes it
   /// missed.
   reset = PLASMID_CHANGE_RESET,
-  /// A program has marked the participant as doubtful. A node never does. After `join` or
+  /// The participant may not be running. See MemberState::suspect. After `join` or
   /// `replace`, assume that a participant is alive unless the next change reports otherwise.
   suspect = PLASMID_CHANGE_SUSPECT,
   /// The participant does not answer. Its process has probably ended.
@@ -1838,11 +1862,15 @@ class News {
     return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
   }
 
+  /// Reset the notifier without blocking, and return whether it was signalled. Unlike the waits,
+  /// this does not throw once the host is closed, but returns false.
+  bool try_wait() const { return detail::has_result(plasmid_news_wait(handle(), 0), handle()); }
+
   /// Make the current or next wait return true. Any thread can call this, and so can a signal
   /// handler. See plasmid_news_wake.
   void wake() const noexcept { plasmid_news_wake(handle()); }
 
-  /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
+  /// A file descriptor for event loops. When it becomes readable, call try_wait() and then read
   /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
   [[nodiscard]] int fd() const {
     return detail::number<std::int32_t>(plasmid_news_fd, handle());
@@ -1968,6 +1996,45 @@ inline Watch Host::watch(const std::stop_token& token, View prefix, View partici
 }
 #endif
 
+// ---- Receipts -----------------------------------------------------------------------------------
+//
+// Waiting for the confirmations of peers, without blocking.
+
+/// A pending Host::wait_seen, created by Host::receipt. It collects confirmations until it is
+/// destroyed. Only one thread at a time can use a receipt. It can outlive its host.
+class Receipt {
+ public:
+  /// Wait until enough hosts have confirmed the state, and return true. Returns false if `timeout`
+  /// expires, and a later call continues the wait. After each signal of a News, an event loop calls
+  /// this with a timeout of zero.
+  ///
+  /// Throws if no confirmation can come any more:
+  /// - PLASMID_LIMIT: peers refuse a write, and too few others are left.
+  /// - PLASMID_CLOSED: the host was closed first.
+  [[nodiscard]] bool wait(std::chrono::milliseconds timeout) {
+    const auto status = plasmid_receipt_wait(handle(), detail::ms(timeout));
+    if (status != PLASMID_TIMED_OUT) detail::check(status, handle());
+    return status == PLASMID_OK;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_receipt* handle() const noexcept { return handle_.get(); }
+
+ private:
+  friend class Host;
+  explicit Receipt(plasmid_receipt* handle) noexcept : handle_(handle) {}
+
+  detail::Owned<plasmid_receipt, plasmid_receipt_free> handle_;
+};
+
+/// Create a receipt.
+inline Receipt Host::receipt(std::uint64_t version, std::uint64_t peers,
+                             std::uint64_t machines) const {
+  auto made = detail::create(plasmid_receipt_free, plasmid_receipt_new_by, handle(), version, peers,
+                             machines);
+  return Receipt(made.release());
+}
+
 // ---- Live views ---------------------------------------------------------------------------------
 //
 // The current keys with a prefix, their differences, and the member that owns a name.
@@ -2009,8 +2076,8 @@ inline Diff diff(plasmid_status status, plasmid_items* const& items) {
 /// A reader of the differences of a Live, for one thread: `while (auto diff = diffs.next()) ...`
 class Diffs {
  public:
-  /// Wait for the next difference, which covers everything since the last one. An event loop calls
-  /// `next(0ms)` after each signal of a News. Returns std::nullopt if `timeout` expires.
+  /// Wait for the next difference, which covers everything since the last one. Returns
+  /// std::nullopt if `timeout` expires.
   ///
   /// After the last difference of a closed host, a wait without a timeout returns std::nullopt. Any
   /// other wait throws PLASMID_CLOSED.
@@ -2022,6 +2089,16 @@ class Diffs {
     if (!is_over) return detail::diff(status, items);
     plasmid_items_free(items);
     return std::nullopt;
+  }
+
+  /// The next difference, or std::nullopt if there is none now, also after the host is closed. An
+  /// event loop calls this after each signal of a News.
+  [[nodiscard]] std::optional<Diff> try_next() {
+    plasmid_items* items = nullptr;
+    const auto status = plasmid_diffs_next(handle_.get(), 0, &items);
+    detail::Owned<plasmid_items, plasmid_items_free> owned(items);
+    if (!detail::has_result(status, items)) return std::nullopt;
+    return detail::diff(status, owned.release());
   }
 
  private:
@@ -2202,21 +2279,33 @@ struct Message {
 /// A reader of messages, for one thread: `while (auto message = messages.next()) ...`
 class Messages {
  public:
-  /// Wait for the next message or gap. It ends like Diffs::next. After each signal of a News, an
-  /// event loop calls `next(0ms)` until that returns std::nullopt.
+  /// Wait for the next message or gap. It ends like Diffs::next.
   [[nodiscard]] std::optional<Message> next(
       std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
     plasmid_message it;
     const auto status = plasmid_messages_next(handle_.get(), detail::ms(timeout), &it);
     if (status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout)) return std::nullopt;
     detail::check(status, handle_.get());
-    using detail::string;
-    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
+    return copy(it);
+  }
+
+  /// The next message or gap, or std::nullopt if there is none now, also after the host is closed.
+  /// After each signal of a News, an event loop calls this until it returns std::nullopt.
+  [[nodiscard]] std::optional<Message> try_next() {
+    plasmid_message it;
+    const auto status = plasmid_messages_next(handle_.get(), 0, &it);
+    if (!detail::has_result(status, handle_.get())) return std::nullopt;
+    return copy(it);
   }
 
  private:
   friend class Host;
   explicit Messages(plasmid_messages* handle) noexcept : handle_(handle) {}
+
+  static Message copy(const plasmid_message& it) {
+    using detail::string;
+    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
+  }
 
   detail::Owned<plasmid_messages, plasmid_messages_free> handle_;
 };
@@ -2394,6 +2483,16 @@ class Node {
     check(plasmid_node_wait_joined(handle(), detail::ms(timeout)));
   }
 
+  /// Whether wait_ready() would return at once. This never blocks. A closed node is not ready.
+  [[nodiscard]] bool is_ready() const {
+    return detail::has_result(plasmid_node_wait_ready(handle(), 0, nullptr), handle());
+  }
+
+  /// Whether wait_joined() would return at once. This never blocks. A closed node is not joined.
+  [[nodiscard]] bool is_joined() const {
+    return detail::has_result(plasmid_node_wait_joined(handle(), 0), handle());
+  }
+
   /// Shut down the node. It first sends its state to three other nodes, or to all if there are
   /// fewer. This takes at most two seconds, or ten if a large state delays shared writes. A node
   /// without a file leaves the cluster, and its keys disappear. The destructor also closes the
@@ -2419,6 +2518,8 @@ class Node {
   /// leaves when it is closed.
   ///
   /// A node that is later started with the same file rejoins with an empty map.
+  ///
+  /// An event loop takes three steps instead: Host::leave, Host::receipt, and then begin_close().
   ///
   /// Throws PLASMID_TIMED_OUT unless three other nodes, or all if there are fewer, confirm the
   /// departure within `timeout`. The node is closed even then.

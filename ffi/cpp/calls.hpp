@@ -81,6 +81,14 @@ inline void check(plasmid_status status, const void* handle) {
   if (status != PLASMID_OK) fail(Error(status, error_text(status, handle)));
 }
 
+/// Whether a call on `handle` with a timeout of 0 has a result. A closed host has none, which is no
+/// error for an event loop.
+inline bool has_result(plasmid_status status, const void* handle) {
+  if (status == PLASMID_TIMED_OUT || status == PLASMID_CLOSED) return false;
+  check(status, handle);
+  return true;
+}
+
 /// Call `function(handle, arguments..., out, capacity, &length)`, and return the text in `out`.
 /// PLASMID_NOT_FOUND becomes std::nullopt.
 template <typename Function, typename Handle, typename... Arguments>

@@ -28,7 +28,7 @@ enum class ChangeKind : std::uint32_t {
   /// This happens when the reader is so far behind that the host cannot determine which changes it
   /// missed.
   reset = PLASMID_CHANGE_RESET,
-  /// A program has marked the participant as doubtful. A node never does. After `join` or
+  /// The participant may not be running. See MemberState::suspect. After `join` or
   /// `replace`, assume that a participant is alive unless the next change reports otherwise.
   suspect = PLASMID_CHANGE_SUSPECT,
   /// The participant does not answer. Its process has probably ended.
@@ -183,11 +183,15 @@ class News {
     return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
   }
 
+  /// Reset the notifier without blocking, and return whether it was signalled. Unlike the waits,
+  /// this does not throw once the host is closed, but returns false.
+  bool try_wait() const { return detail::has_result(plasmid_news_wait(handle(), 0), handle()); }
+
   /// Make the current or next wait return true. Any thread can call this, and so can a signal
   /// handler. See plasmid_news_wake.
   void wake() const noexcept { plasmid_news_wake(handle()); }
 
-  /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
+  /// A file descriptor for event loops. When it becomes readable, call try_wait() and then read
   /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
   [[nodiscard]] int fd() const {
     return detail::number<std::int32_t>(plasmid_news_fd, handle());

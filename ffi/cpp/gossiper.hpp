@@ -19,7 +19,8 @@ struct GossiperOptions {
   std::uint64_t bytes_per_second = 0;
   /// For how long this member can be silent before the others show it as failed.
   std::chrono::milliseconds failure_timeout{};
-  /// Stands in for the host's option, if the host has none. A negative time evicts nobody.
+  /// For how long a member can be silent before the host evicts it. A negative time evicts nobody.
+  /// If the host's Config has such a time, that time applies instead.
   std::chrono::milliseconds evict_after{};
 };
 

@@ -20,6 +20,8 @@ class Batch;
 class Changes;
 /// A notifier for changes.
 class News;
+/// A pending wait for the confirmations of peers.
+class Receipt;
 /// A range that waits for changes.
 class Watch;
 /// A live view of the keys with a prefix.
@@ -382,7 +384,8 @@ class Host {
   /// gossiping during the call.
   ///
   /// If `version` is not 0, wait for the host's own map up to that version. Otherwise wait for the
-  /// host's entire state as of this call, including shared keys.
+  /// host's entire state as of this call, including shared keys. A call that repeats one that has
+  /// just timed out continues that wait: see plasmid_host_wait_seen. An event loop uses receipt().
   ///
   /// Throws PLASMID_TIMED_OUT if `timeout` expires or a signal handler runs in this thread. The
   /// error text names a host that has not confirmed the state. Throws PLASMID_LIMIT if peers
@@ -408,6 +411,10 @@ class Host {
                                         version, peers, machines);
     detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
+
+  /// Start to collect confirmations, without blocking. The arguments are those of wait_seen_by().
+  [[nodiscard]] Receipt receipt(std::uint64_t version = 0, std::uint64_t peers = 0,
+                                std::uint64_t machines = 0) const;
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
   /// that have left or were evicted do not count.

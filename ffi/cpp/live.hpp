@@ -43,8 +43,8 @@ inline Diff diff(plasmid_status status, plasmid_items* const& items) {
 /// A reader of the differences of a Live, for one thread: `while (auto diff = diffs.next()) ...`
 class Diffs {
  public:
-  /// Wait for the next difference, which covers everything since the last one. An event loop calls
-  /// `next(0ms)` after each signal of a News. Returns std::nullopt if `timeout` expires.
+  /// Wait for the next difference, which covers everything since the last one. Returns
+  /// std::nullopt if `timeout` expires.
   ///
   /// After the last difference of a closed host, a wait without a timeout returns std::nullopt. Any
   /// other wait throws PLASMID_CLOSED.
@@ -56,6 +56,16 @@ class Diffs {
     if (!is_over) return detail::diff(status, items);
     plasmid_items_free(items);
     return std::nullopt;
+  }
+
+  /// The next difference, or std::nullopt if there is none now, also after the host is closed. An
+  /// event loop calls this after each signal of a News.
+  [[nodiscard]] std::optional<Diff> try_next() {
+    plasmid_items* items = nullptr;
+    const auto status = plasmid_diffs_next(handle_.get(), 0, &items);
+    detail::Owned<plasmid_items, plasmid_items_free> owned(items);
+    if (!detail::has_result(status, items)) return std::nullopt;
+    return detail::diff(status, owned.release());
   }
 
  private:

@@ -72,6 +72,16 @@ class Node {
     check(plasmid_node_wait_joined(handle(), detail::ms(timeout)));
   }
 
+  /// Whether wait_ready() would return at once. This never blocks. A closed node is not ready.
+  [[nodiscard]] bool is_ready() const {
+    return detail::has_result(plasmid_node_wait_ready(handle(), 0, nullptr), handle());
+  }
+
+  /// Whether wait_joined() would return at once. This never blocks. A closed node is not joined.
+  [[nodiscard]] bool is_joined() const {
+    return detail::has_result(plasmid_node_wait_joined(handle(), 0), handle());
+  }
+
   /// Shut down the node. It first sends its state to three other nodes, or to all if there are
   /// fewer. This takes at most two seconds, or ten if a large state delays shared writes. A node
   /// without a file leaves the cluster, and its keys disappear. The destructor also closes the
@@ -97,6 +107,8 @@ class Node {
   /// leaves when it is closed.
   ///
   /// A node that is later started with the same file rejoins with an empty map.
+  ///
+  /// An event loop takes three steps instead: Host::leave, Host::receipt, and then begin_close().
   ///
   /// Throws PLASMID_TIMED_OUT unless three other nodes, or all if there are fewer, confirm the
   /// departure within `timeout`. The node is closed even then.

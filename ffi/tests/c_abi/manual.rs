@@ -70,6 +70,17 @@ fn the_loop_with_poll_reads_and_writes() {
 }
 
 #[test]
+fn the_event_loop_in_cpp_gets_a_confirmation_and_closes() {
+    let program = build("examples/cpp/event_loop.cpp", CPP17, Linking::Shared, &[]);
+    let (node, mut command) = beside_a_node(&program, "event-loop");
+    let mut member = Member::start(&mut command);
+    member.expect("confirmed");
+    assert_eq!(node.host().shared().get("sale"), Ok(Some(b"on".into())));
+    assert!(member.wait().success());
+    wait_until(&node, "example", Status::Left);
+}
+
+#[test]
 fn the_routing_table_follows_a_backend() {
     let (node, mut command) = beside_a_node(&example("c/routes.c", &[]), "routes");
     let id = node.host().read(|host| host.id().escape_ascii().to_string()).expect("a host");
