@@ -27,7 +27,7 @@ static uint64_t now_ms(clockid_t clock) {
 static struct sockaddr_in loopback(const char *port) {
   struct sockaddr_in address = {0};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_addr.s_addr = inet_addr("127.0.0.1");
   address.sin_port = htons((uint16_t)atoi(port));
   return address;
 }

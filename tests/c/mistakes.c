@@ -41,6 +41,7 @@ static void *wait_forever(void *news) {
   return NULL;
 }
 
+#ifdef __linux__
 // A write is no place for a cancellation, although it makes system calls.
 static void *write_while_cancelled(void *host) {
   pthread_cancel(pthread_self());
@@ -58,6 +59,7 @@ static void check_cancellation(plasmid_host *host) {
   CHECK(pthread_join(thread, &result) == 0 && result == PTHREAD_CANCELED);
   plasmid_news_free(news);
 }
+#endif
 
 static void two_waiters_get_a_warning_and_end_at_a_close(plasmid_node *node, plasmid_host *host) {
   plasmid_news *news = NULL;

@@ -41,7 +41,7 @@ static inline struct sockaddr_in loopback(int port) {
   memset(&address, 0, sizeof address);
   address.sin_family = AF_INET;
   address.sin_port = htons((uint16_t)port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_addr.s_addr = inet_addr("127.0.0.1");
   return address;
 }
 

@@ -11,6 +11,7 @@ mod embed;
 mod generate;
 mod header;
 mod install;
+mod macos;
 mod manual;
 mod member;
 mod neighbours;

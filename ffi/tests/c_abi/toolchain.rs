@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
 
-const WARNINGS: [&str; 6] = ["-g", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror"];
+pub(crate) const WARNINGS: [&str; 6] =
+    ["-g", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror"];
 
 /// The language of a source, and its standard.
 #[derive(Clone, Copy, Debug)]
