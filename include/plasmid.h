@@ -4,13 +4,41 @@
  *
  * Each process is a participant: it has a unique id, and owns a key-value map that only it can
  * write. Its host stores that map, copies of all other maps, and one shared map that everybody can
- * write. Hosts keep each other up to date by exchanging byte buffers. Choose how these travel:
+ * write. Hosts keep each other up to date by exchanging byte buffers.
  *
- * - "Rounds in buffers" and "Streams": your program picks the peers, and carries the bytes.
- * - "The gossiper": the library picks the peers, and your program carries the bytes.
- * - "Nodes": a background thread of the library does all the networking.
+ * These can travel in three ways. Most programs need only the functions of one list.
  *
- * See "Rules for all functions" for buffers, errors, threads and forks. docs/c.md is the manual.
+ * A node: a background thread of the library does all the networking. See examples/member.c.
+ *   plasmid_node_from_env, plasmid_node_host         start it, and get its host
+ *   plasmid_node_wait_ready                          wait for the state of the cluster
+ *   plasmid_host_set, plasmid_host_get_from          write an own key, and read that of a member
+ *   plasmid_shared_set, plasmid_shared_get           write and read a shared key
+ *   plasmid_host_changes, plasmid_changes_next       read what has changed
+ *   plasmid_news_new, plasmid_news_wait              wait for the next change
+ *   plasmid_node_close                               hand the last writes over, and stop
+ *
+ * A gossiper: the library picks the peers, and your program carries the datagrams. It needs no
+ * thread. See examples/c/udp.c.
+ *   plasmid_host_new, plasmid_gossiper_new           create a host, and its gossiper
+ *   plasmid_gossiper_add_seed                        name an address of the cluster
+ *   plasmid_gossiper_transmit                        get the datagrams to send
+ *   plasmid_gossiper_timeout                         learn how long to wait for a datagram
+ *   plasmid_gossiper_receive                         pass a datagram in
+ *   plasmid_host_set, plasmid_host_get_from          write an own key, and read that of a member
+ *   plasmid_shared_set, plasmid_shared_get           write and read a shared key
+ *   plasmid_host_leave, plasmid_gossiper_has_left    leave, and learn when you can stop
+ *
+ * A plain host: your program picks the peers, and carries the bytes. See examples/two_hosts.c.
+ *   plasmid_host_new                                 create it
+ *   plasmid_host_tick                                tell it the time, once a second
+ *   plasmid_host_initiate, plasmid_host_receive      start a round, and answer each message
+ *   plasmid_host_set, plasmid_host_delete            write own keys
+ *   plasmid_host_get, plasmid_host_get_from          read an own key, and that of a member
+ *   plasmid_shared_set, plasmid_shared_get           write and read a shared key
+ *   plasmid_stream_new, plasmid_exchange_new         run rounds on a byte stream instead
+ *
+ * Each handle also has a `_free` function, and `plasmid_perror` prints an error. See "Rules for all
+ * functions" for buffers, errors and threads. docs/c.md is the manual.
  */
 
 #ifndef PLASMID_H
@@ -51,7 +79,8 @@ extern "C" {
 
 /**
  * The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
- * an unknown code as an error. The meaning of a code never changes.
+ * an unknown code as an error. Each code keeps its number and its meaning, with one exception:
+ * see the deprecated `PLASMID_CURSOR`.
  */
 typedef int32_t plasmid_status;
 
@@ -243,7 +272,7 @@ plasmid_status plasmid_host_initiate(plasmid_host *host,
  *
  * `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
  * otherwise. If it is 1, start another round with that peer immediately, and retry that round if
- * no answer arrives within a few milliseconds.
+ * no answer arrives within a few round-trip times.
  *
  * Errors, none of which changes the host's state:
  * - `PLASMID_MALFORMED`: `data` is not a valid message.
@@ -329,8 +358,9 @@ typedef struct {
    */
   uint64_t failure_timeout_ms;
   /**
-   * Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
-   * nobody. The default is 360 failure timeouts, and at least an hour.
+   * For how long a member can be silent before the host evicts it. `UINT64_MAX` evicts nobody.
+   * The default is 360 failure timeouts, and at least an hour. If the host has a time from
+   * `plasmid_config_set_evict_after_ms`, that time applies instead.
    */
   uint64_t evict_after_ms;
 } plasmid_gossiper_options;
@@ -503,15 +533,8 @@ plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
  * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
  *
  * Forks
- * - In the child, inherited nodes do not run, and their connections are closed. They have no
- *   events, and their statistics are zero.
- * - Inherited hosts are read-only, because two processes must not write under one id. Functions
- *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
- *   node or host with a different id instead.
- * - The child should free inherited nodes and hosts, and all handles created from them. It
- *   does not keep their files locked.
- * - If another thread was using a handle during the fork, the child must neither use nor free it.
- * - The library detects only fork(), not vfork(), _Fork() or clone().
+ * - A child can only read and free what it inherits, and the values never change. So start each
+ *   node or host after the fork. docs/reference/process.md has the rules.
  *
  * Plugins
  * - Once a node has started, the shared object that contains this library stays loaded. A plugin
@@ -674,6 +697,15 @@ plasmid_status plasmid_host_error(const plasmid_host *host,
  * A borrowed byte string. It is not NUL-terminated, so print it with
  * `printf("%.*s", (int)slice.len, slice.data)`.
  *
+ * In another language, copy exactly `len` bytes from `data`. Some generators of bindings take
+ * `data` for a C string. That string ends at a zero byte, so it is too short, or is read from
+ * beyond the slice. Avoid that conversion:
+ * - PHP: `FFI::string($slice->data, $slice->len)`, without storing `$slice->data` first.
+ * - LuaJIT: `ffi.string(slice.data, slice.len)`.
+ * - cffi: `ffi.unpack(slice.data, slice.len)`.
+ * - ctypes and ctypesgen: `string_at(c_void_p.from_buffer(slice), slice.len)`.
+ * - SWIG and others: declare the field as `const void *`, which has the same layout.
+ *
  * The library owns the bytes of every slice that it returns. Do not modify or free them.
  */
 typedef struct {
@@ -715,7 +747,8 @@ PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
  * Errors:
  * - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
  *   warnings go to `plasmid_node_event`.
- * - `PLASMID_CONFLICT`: the host was inherited through a fork.
+ * - `PLASMID_CONFLICT`: the host was inherited through a fork. If it has a node, the first call
+ *   returns a warning about that instead.
  */
 PLASMID_API plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
 
@@ -1271,7 +1304,7 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
  * nothing.
  *
  * A host that returns with a value whose deletion it has missed hides that value. See "Old state"
- * in docs/keys.md.
+ * in docs/reference/keys.md.
  *
  * `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
  *
@@ -1449,7 +1482,7 @@ typedef struct {
 #define PLASMID_CHANGE_RESET 8
 
 /**
- * A program has marked the participant as doubtful. A node never does.
+ * The participant may not be running. See `PLASMID_MEMBER_SUSPECT`.
  *
  * A reader reports only the current liveness of a participant, not every transition. After
  * `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless
@@ -1560,9 +1593,9 @@ PLASMID_API plasmid_status plasmid_news_wake(const plasmid_news *news);
  * changed. The notifier owns the descriptor, so do not close it. The first call opens it, and
  * fails if the process has too many open files.
  *
- * When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
- * then read all changes. The descriptor is non-blocking, so an event loop can also drain it
- * directly.
+ * When the descriptor is readable, call `plasmid_news_wait` once with a timeout of 0 to drain it,
+ * and then read all changes. Further calls do no harm. The descriptor is non-blocking, so an event
+ * loop can also drain it directly.
  *
  * Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor. There, call
  * `plasmid_news_wait` in a thread, and let that thread wake the event loop.
@@ -2001,6 +2034,11 @@ plasmid_status plasmid_host_acked_by(const plasmid_host *host,
  * but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
  * A `timeout_ms` of `UINT64_MAX` means no timeout.
  *
+ * A wait that has timed out goes on for ten seconds. A call with the same `version` and `peers`
+ * then continues it, so repeated short waits end as one long wait does. A wait for the entire
+ * state starts anew if this host has written meanwhile. An event loop that keeps writing uses a
+ * `plasmid_receipt`.
+ *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
  *   text names a host that has not confirmed the state. Signals do not affect a
@@ -2023,7 +2061,7 @@ typedef struct plasmid_receipt plasmid_receipt;
 
 /**
  * Start to collect confirmations, without blocking. `version` and `peers` are those of
- * `plasmid_host_wait_seen`.
+ * `plasmid_host_wait_seen`. Like that function, this continues a wait that has just timed out.
  *
  * Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
  * keeps asking its peers while a receipt exists.
@@ -2182,7 +2220,10 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
 /** The member is running and reachable, as far as this node knows. */
 #define PLASMID_MEMBER_ALIVE 1
 
-/** A gossiper or a program has marked the member as doubtful. A node never does. */
+/**
+ * The member may not be running. A node says so only of a member that is known from a state file,
+ * and that nobody has heard since. A gossiper or a program can also doubt other members.
+ */
 #define PLASMID_MEMBER_SUSPECT 2
 
 /** The member does not answer. Its process has probably ended. */
@@ -2591,6 +2632,7 @@ typedef struct plasmid_node plasmid_node;
  * - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
  * - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
  *   allowed for nodes.
+ * - `PLASMID_INTERNAL`: the process forbids threads, or has too many. A gossiper needs none.
  * - The errors of `plasmid_host_new`.
  */
 PLASMID_API
@@ -2653,7 +2695,7 @@ plasmid_status plasmid_node_wait_ready(plasmid_node *node,
 /**
  * Block until the node has found another node and received that node's entire state, for at most
  * `timeout_ms`. `UINT64_MAX` means no timeout. Most programs need `plasmid_node_wait_ready`
- * instead.
+ * instead. An event loop can call either with a timeout of 0.
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
@@ -2715,6 +2757,9 @@ plasmid_status plasmid_node_wait_closed(plasmid_node *node,
  * one leaves when it is closed.
  *
  * A node that is later started with the same file rejoins with an empty map.
+ *
+ * An event loop takes three steps instead: `plasmid_host_leave`, a `plasmid_receipt` for the
+ * entire state, and then `plasmid_node_begin_close`.
  *
  * Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
  * even then.
@@ -2933,8 +2978,8 @@ typedef struct {
 } plasmid_stats;
 
 /**
- * Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
- * to the struct, and the library writes at most `size` bytes.
+ * Get the statistics of a node. Pass `sizeof *stats` as `size`. The library writes at most that
+ * many bytes.
  *
  * `plasmid_node_counters` has these numbers and many more.
  */
@@ -3360,7 +3405,10 @@ plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
  *
  * These functions suit runtimes with a garbage collector. They need no pointers inside structs, and
  * no loop that enlarges a buffer. Access a `plasmid_bytes` with `plasmid_bytes_data`, and free it
- * with `plasmid_bytes_free`, even on failure. docs/c.md explains how to write a binding.
+ * with `plasmid_bytes_free`, even on failure. docs/reference/c.md explains how to write a binding.
+ *
+ * A generator without a C preprocessor, such as cffi, LuaJIT or PHP, reads `plasmid_cdef.h` instead
+ * of this header. The comment of `plasmid_slice` says how to read a slice in each.
  */
 
 /**

@@ -68,8 +68,9 @@ pub struct plasmid_gossiper_options {
     /// For how long this member can be silent before the others show it as failed. By default, that
     /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
     pub failure_timeout_ms: u64,
-    /// Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
-    /// nobody. The default is 360 failure timeouts, and at least an hour.
+    /// For how long a member can be silent before the host evicts it. `UINT64_MAX` evicts nobody.
+    /// The default is 360 failure timeouts, and at least an hour. If the host has a time from
+    /// `plasmid_config_set_evict_after_ms`, that time applies instead.
     pub evict_after_ms: u64,
 }
 

@@ -146,7 +146,7 @@ pub unsafe extern "C" fn plasmid_host_initiate(
 ///
 /// `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
 /// otherwise. If it is 1, start another round with that peer immediately, and retry that round if
-/// no answer arrives within a few milliseconds.
+/// no answer arrives within a few round-trip times.
 ///
 /// Errors, none of which changes the host's state:
 /// - `PLASMID_MALFORMED`: `data` is not a valid message.

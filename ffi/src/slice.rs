@@ -9,6 +9,15 @@ use crate::status::Outcome;
 /// A borrowed byte string. It is not NUL-terminated, so print it with
 /// `printf("%.*s", (int)slice.len, slice.data)`.
 ///
+/// In another language, copy exactly `len` bytes from `data`. Some generators of bindings take
+/// `data` for a C string. That string ends at a zero byte, so it is too short, or is read from
+/// beyond the slice. Avoid that conversion:
+/// - PHP: `FFI::string($slice->data, $slice->len)`, without storing `$slice->data` first.
+/// - LuaJIT: `ffi.string(slice.data, slice.len)`.
+/// - cffi: `ffi.unpack(slice.data, slice.len)`.
+/// - ctypes and ctypesgen: `string_at(c_void_p.from_buffer(slice), slice.len)`.
+/// - SWIG and others: declare the field as `const void *`, which has the same layout.
+///
 /// The library owns the bytes of every slice that it returns. Do not modify or free them.
 #[repr(C)]
 #[derive(Clone, Copy)]

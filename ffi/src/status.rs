@@ -6,7 +6,8 @@ use std::ffi::{CStr, c_char};
 use plasmid::{Error, ErrorKind, ViolatedLimit};
 
 /// The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
-/// an unknown code as an error. The meaning of a code never changes.
+/// an unknown code as an error. Each code keeps its number and its meaning, with one exception:
+/// see the deprecated `PLASMID_CURSOR`.
 pub type plasmid_status = i32;
 
 /// Success.

@@ -92,6 +92,14 @@ fn luajit_loads_the_plain_header() {
 }
 
 #[test]
+#[ignore = "needs PHP"]
+fn php_reads_slices_as_the_header_advises() {
+    run(Command::new("php")
+        .args([repository().join("tests/c/slices.php"), repository().join("include")])
+        .env("LD_LIBRARY_PATH", prefix().join("lib")));
+}
+
+#[test]
 fn the_declarations_for_go_are_generated() {
     let declarations = without_preprocessor(&generate::header()).replace("void *", "char *");
     check_generated("go/declarations.h", &(FOR_GO.to_owned() + &declarations));

@@ -65,7 +65,32 @@ fn the_header_starts_with_hosts_buffers_and_the_gossiper() {
         .filter_map(|part| part.split_once('(')?.0.rsplit([' ', '*', '\n']).next())
         .collect();
     assert_eq!(names[..FIRST_FUNCTIONS.len()], FIRST_FUNCTIONS);
-    assert!(text.lines().take(110).any(|line| line.contains(" plasmid_host_new(")));
+    let start = text.lines().skip_while(|line| !line.contains("- Start here -"));
+    assert!(start.take(66).any(|line| line.contains(" plasmid_host_new(")));
+}
+
+#[test]
+fn the_header_opens_with_a_dozen_functions_for_each_way() {
+    let text = read("include/plasmid.h");
+    let (opening, declarations) = text.split_once("*/").expect("a comment");
+    for way in ["A node:", "A gossiper:", "A plain host:"] {
+        let list = opening.split("\n *\n").find(|part| part.contains(way)).expect(way);
+        let words = list.split([' ', ',']);
+        let names: Vec<&str> = words.filter(|word| word.starts_with("plasmid_")).collect();
+        assert_eq!(names.len(), 12, "{way}");
+        for name in names {
+            assert!(declarations.contains(&format!(" {name}(")), "{name} does not exist");
+        }
+    }
+}
+
+#[test]
+fn the_headers_name_only_files_that_exist() {
+    let text = read("include/plasmid.h") + &read("include/plasmid.hpp");
+    let words = text.split_whitespace().map(|word| word.trim_end_matches(['.', ',']));
+    let paths = words.filter(|word| word.starts_with("docs/") || word.starts_with("examples/"));
+    let missing: Vec<&str> = paths.filter(|path| !repository().join(path).exists()).collect();
+    assert!(missing.is_empty(), "{missing:?}");
 }
 
 #[test]
