@@ -15,8 +15,8 @@ use crate::status::Outcome;
 /// - PHP: `FFI::string($slice->data, $slice->len)`, without storing `$slice->data` first.
 /// - LuaJIT: `ffi.string(slice.data, slice.len)`.
 /// - cffi: `ffi.unpack(slice.data, slice.len)`.
-/// - ctypes and ctypesgen: `string_at(c_void_p.from_buffer(slice), slice.len)`.
-/// - SWIG and others: declare the field as `const void *`, which has the same layout.
+/// - ctypesgen: `ctypes.string_at(slice.data.raw, slice.len)`.
+/// - SWIG: `cdata` of `data` as a `void *`, as docs/reference/process.md shows.
 ///
 /// The library owns the bytes of every slice that it returns. Do not modify or free them.
 #[repr(C)]
