@@ -44,9 +44,9 @@ static inline double now_ms(void) {
 }
 
 // Run `statement`, and check that it has taken at least WAIT_MS.
-#define WAITS(statement)                 \
-  do {                                   \
-    const double start_ = now_ms();      \
-    statement;                           \
-    CHECK(now_ms() - start_ >= WAIT_MS); \
+#define WAITS(statement)                         \
+  do {                                           \
+    const double start_ = now_ms();              \
+    statement;                                   \
+    CHECK(now_ms() - start_ >= (double)WAIT_MS); \
   } while (0)
