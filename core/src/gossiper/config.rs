@@ -37,8 +37,9 @@ pub struct GossiperConfig {
     /// For how long this member can be silent before the others show it as failed. By default, that
     /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
     pub failure_timeout: Option<Duration>,
-    /// Stands in for [`Config::evict_after`](crate::Config::evict_after) if the host has none. Zero
-    /// evicts nobody. The default is 360 failure timeouts, and at least an hour.
+    /// The time after which a silent member is evicted. It applies only if the host sets no
+    /// [`Config::evict_after`](crate::Config::evict_after). Zero evicts nobody. The default is 360
+    /// failure timeouts, and at least an hour.
     pub evict_after: Option<Duration>,
 }
 

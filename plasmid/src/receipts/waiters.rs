@@ -1,8 +1,8 @@
 //! The registry of pending *waits*: calls that block until peers confirm this host's data.
 //!
-//! A wait that has timed out is *paused*: it stays pending for a while without a caller. So the
-//! peers are still asked, and the next call can resume it. Otherwise each of many short calls would
-//! ask anew, and would end before the answer arrives.
+//! A wait that has timed out or was cancelled is *paused*: it stays pending for a while without a
+//! caller. So the peers are still asked, and the next call can resume it. Otherwise each of many
+//! short calls would ask anew, and would end before the answer arrives.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

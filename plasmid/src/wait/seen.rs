@@ -39,10 +39,10 @@ impl Host {
     /// are fewer. The call always waits for at least one. These can all run on this machine:
     /// [`wait_seen_by`](Host::wait_seen_by) can demand more.
     ///
-    /// A wait that has timed out goes on for ten seconds. A call with the same `version` and
-    /// `peers` then continues it, so repeated short waits end as one long wait does. A wait for the
-    /// whole state starts anew if this host has written meanwhile. An event loop that keeps writing
-    /// uses [`begin_wait_seen`](Host::begin_wait_seen).
+    /// A wait that has timed out or was cancelled goes on for ten seconds. A call with the same
+    /// `version` and `peers` then continues it, so repeated short waits end as one long wait does.
+    /// A wait for the whole state starts anew if this host has written meanwhile. An event loop
+    /// that keeps writing uses [`begin_wait_seen`](Host::begin_wait_seen).
     ///
     /// # Errors
     ///
@@ -112,10 +112,12 @@ impl Host {
             Some(at) if !host.is_shared_version(at) => Goal { version, ..Goal::new(quorum) },
             _ => Goal { writes: Some(host.written_count()), ..Goal::new(quorum) },
         })?;
-        Ok(match self.waiters().resume(&goal) {
+        let mut waiting = match self.waiters().resume(&goal) {
             Some(paused) => self.wait_for(paused),
             None => self.announce_wait(goal),
-        })
+        };
+        *waiting.may_be_repeated.get_mut() = true;
+        Ok(waiting)
     }
 
     /// Starts a wait for the whole state, in which members with a disk confirm only what they have
@@ -156,7 +158,7 @@ impl Host {
 
     fn wait_for(&self, goal: Arc<Goal>) -> WaitSeen {
         let signal = self.lock().wakeups.add_wait();
-        WaitSeen { host: self.clone(), goal, signal, has_timed_out: AtomicBool::new(false) }
+        WaitSeen { host: self.clone(), goal, signal, may_be_repeated: AtomicBool::new(false) }
     }
 
     /// Runs a query on the *receipts*, which record how much of this host's state each peer holds.
@@ -179,14 +181,15 @@ fn counted(peers: Option<u64>) -> Quorum {
     peers.map_or_else(Quorum::default, |count| Quorum::default().peers(count))
 }
 
-/// A pending call of [`Host::wait_seen`]. It collects confirmations until it is dropped.
+/// A pending call of [`Host::wait_seen`]. If it is dropped without a result, the next such call
+/// can continue it.
 #[derive(Debug)]
 pub struct WaitSeen {
     host: Host,
     goal: Arc<Goal>,
     signal: Arc<Signal>,
-    /// Whether the last result was [`Error::TimedOut`], after which the program may ask again.
-    has_timed_out: AtomicBool,
+    /// Whether the program has begun the wait, and has no result yet. It may then ask again.
+    may_be_repeated: AtomicBool,
 }
 
 /// The answers to a [`WaitSeen`] so far.
@@ -222,7 +225,14 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
-        self.has_timed_out.store(false, Ordering::Relaxed);
+        let result = self.block(timeout, until_signal);
+        if result != Ok(false) {
+            self.may_be_repeated.store(false, Ordering::Relaxed);
+        }
+        result
+    }
+
+    fn block(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
         let deadline = WaitDeadline::after(timeout);
         let mut is_interrupted = false;
         loop {
@@ -287,13 +297,11 @@ impl WaitSeen {
     }
 
     /// Builds the [`Error::TimedOut`] for this wait, which describes the missing confirmations.
-    /// If the wait is then dropped, the next [`Host::wait_seen`] can continue it.
     ///
     /// # Errors
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
-        self.has_timed_out.store(true, Ordering::Relaxed);
         let goal = self.goal();
         let count @ Confirmations { needed, .. } = &self.confirmations()?;
         let thing = match goal.version {
@@ -369,7 +377,7 @@ impl Drop for WaitSeen {
             // A thread of the parent may have held the lock of the waiters during the fork.
             return;
         }
-        if *self.has_timed_out.get_mut() {
+        if *self.may_be_repeated.get_mut() {
             self.host.waiters().pause(self.goal.clone());
         } else {
             self.host.waiters().unregister(&self.goal);

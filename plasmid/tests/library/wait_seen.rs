@@ -337,6 +337,17 @@ fn repeated_short_waits_end_as_one_long_wait_does() {
 }
 
 #[test]
+fn a_cancelled_wait_is_continued_too() {
+    let a = host("a");
+    let b = host("b");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    a.shared().set("k", "v").expect("within the limits");
+    drop(a.begin_wait_seen(None, None).expect("an open host"));
+    confirm(&mut connection);
+    assert!(has_peer_all(&a));
+}
+
+#[test]
 fn a_repeated_wait_covers_the_writes_since_the_last_call() {
     let a = host("a");
     let b = host("b");
