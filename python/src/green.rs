@@ -9,7 +9,7 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
 use crate::error::CallError;
-use crate::tickets::Tickets;
+use crate::tickets::{Listener, Tickets};
 
 /// The time between two checks of a wait that has no descriptor.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -25,15 +25,14 @@ impl<'py> Hub<'py> {
         Ok((!hub.is_none()).then_some(Hub(hub)))
     }
 
-    /// Sleeps until `news` is signalled, for at most `timeout`. It can return earlier.
-    pub(crate) fn sleep_until(&self, news: &plasmid::News, timeout: Duration) -> PyResult<()> {
+    /// Sleeps until `listener` is signalled, for at most `timeout`. It can return earlier.
+    pub(crate) fn sleep_until(&self, listener: &Listener, timeout: Duration) -> PyResult<()> {
         let (tickets, number): (Bound<'_, Tickets>, u64) =
             self.0.call_method0("next_ticket")?.extract()?;
         if tickets.get().0.descriptor().map_err(CallError::from)?.is_none() {
             return self.pause();
         }
-        let waker = tickets.get().0.waker(number);
-        self.0.py().detach(|| news.wake_when_signalled(&waker));
+        listener.post_when_signalled(&tickets, number);
         self.0.call_method1("wait", (tickets, number, timeout.as_secs_f64())).map(drop)
     }
 

@@ -1,11 +1,11 @@
 //! The list through which the readers of one event loop wake it.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use pyo3::exceptions::PyOSError;
 use pyo3::prelude::*;
 
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 
 /// The numbers of the waits that a host has signalled.
 #[pyclass(frozen, weakref, name = "_Tickets", module = "plasmid._native")]
@@ -18,8 +18,8 @@ impl Tickets {
         Tickets(plasmid::Tickets::new())
     }
 
-    /// Take the posted numbers.
-    fn take(&self) -> Vec<u64> {
+    /// Take the posted numbers. A forked child gets None, and must end all waits instead.
+    fn take(&self) -> Option<Vec<u64>> {
         self.0.take()
     }
 
@@ -32,5 +32,27 @@ impl Tickets {
     fn descriptor(&self) -> PyResult<i32> {
         let descriptor = self.0.descriptor().map_err(CallError::from)?;
         descriptor.ok_or_else(|| PyOSError::new_err("this platform has no descriptors"))
+    }
+}
+
+/// The handle of one reader, which an event loop can wait for.
+pub(crate) struct Listener {
+    pub(crate) news: plasmid::News,
+    /// Keeps the descriptor of the event loop open between two waits.
+    tickets: Mutex<Option<Py<Tickets>>>,
+}
+
+impl Listener {
+    pub(crate) fn of(host: &plasmid::Host) -> Result<Self, CallError> {
+        let news = catch_panic(|| Ok(host.news()?))?;
+        Ok(Listener { news, tickets: Mutex::default() })
+    }
+
+    pub(crate) fn post_when_signalled(&self, tickets: &Bound<'_, Tickets>, number: u64) {
+        let kept = tickets.clone().unbind();
+        let _earlier = self.tickets.lock().unwrap_or_else(PoisonError::into_inner).replace(kept);
+        let waker = tickets.get().0.waker(number);
+        // The first call can wait for the host's lock.
+        tickets.py().detach(|| self.news.wake_when_signalled(&waker));
     }
 }

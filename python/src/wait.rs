@@ -3,12 +3,13 @@
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-use plasmid::{Error, Host, News};
+use plasmid::{Error, Host};
 use pyo3::prelude::*;
 
 use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::green::Hub;
+use crate::tickets::Listener;
 
 /// The interval at which a wait that no signal ends lets Python handle signals such as Ctrl-C.
 pub(crate) const SIGNAL_INTERVAL: Duration = Duration::from_millis(100);
@@ -21,7 +22,7 @@ const FALLBACK_SIGNAL_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Clone, Copy)]
 pub(crate) enum Cause<'a> {
     /// The wait itself resets this handle.
-    Own(&'a News),
+    Own(&'a Listener),
     /// Any handle of this host will do.
     Of(&'a Host),
 }
@@ -42,14 +43,14 @@ pub(crate) fn wait(
         || deadline.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
     let hub = if left().is_zero() { None } else { Hub::current(py)? };
     let borrowed = match (&hub, cause) {
-        (Some(_), Cause::Of(host)) => Some(catch_panic(|| Ok(host.news()?))?),
+        (Some(_), Cause::Of(host)) => Some(Listener::of(host)?),
         _ => None,
     };
-    let news = if let Cause::Own(news) = cause { Some(news) } else { borrowed.as_ref() };
+    let listener = if let Cause::Own(own) = cause { Some(own) } else { borrowed.as_ref() };
     loop {
         let time = left().min(FALLBACK_SIGNAL_INTERVAL);
         // If the host is closed, `is_done` says so in its own way.
-        let _ = borrowed.as_ref().map(|news| news.wait(Some(Duration::ZERO)));
+        let _ = borrowed.as_ref().map(|listener| listener.news.wait(Some(Duration::ZERO)));
         if is_done(if hub.is_some() { Duration::ZERO } else { time })? {
             return Ok(true);
         }
@@ -57,8 +58,8 @@ pub(crate) fn wait(
         if time.is_zero() {
             return Ok(false);
         }
-        if let (Some(hub), Some(news)) = (&hub, news) {
-            hub.sleep_until(news, time)?;
+        if let (Some(hub), Some(listener)) = (&hub, listener) {
+            hub.sleep_until(listener, time)?;
         }
     }
 }

@@ -1,4 +1,4 @@
-"""A thousand waiting readers fit into a process that may open only a few files."""
+"""The readers of a process share their descriptors."""
 
 import pytest
 from common import run_python
@@ -67,6 +67,65 @@ WAYS = {
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_each_reader_gets_the_message(way: str, cluster: str) -> None:
+def test_a_thousand_readers_fit_into_a_hundred_descriptors(way: str, cluster: str) -> None:
     code = START + WAYS[way] + "print(values.count('hello'))"
     assert run_python("-c", code, cluster).stdout == "1000\n"
+
+
+def test_a_task_that_waits_during_a_fork_gets_an_error_in_the_child() -> None:
+    code = """
+import asyncio, os, plasmid
+loop = asyncio.new_event_loop()
+host = plasmid.Host("a")
+task = loop.create_task(anext(host.messages("news")))
+for _ in range(10):
+    loop.run_until_complete(asyncio.sleep(0))
+if child := os.fork():
+    host.close()
+    os.waitpid(child, 0)
+else:
+    loop.run_until_complete(asyncio.wait([task], timeout=30))
+    print(type(task.exception()).__name__, flush=True)
+os._exit(0)
+"""
+    assert run_python("-c", code).stdout == "ConflictError\n"
+
+
+def test_a_greenlet_that_has_waited_needs_no_further_descriptor() -> None:
+    code = """
+import gevent, plasmid, resource
+host = plasmid.Host("a")
+reader = host.messages("news")
+gevent.spawn(host.broadcast, "news", "first")
+next(reader)
+gevent.wait()
+resource.setrlimit(resource.RLIMIT_NOFILE, (3, 100))
+gevent.spawn(host.broadcast, "news", "second")
+print(next(reader).value)
+"""
+    assert run_python("-c", code).stdout == "second\n"
+
+
+def test_threads_with_greenlets_leave_no_descriptors() -> None:
+    code = """
+import gc, gevent, plasmid, resource, threading
+host = plasmid.Host("a")
+values = []
+
+def read():
+    reader = host.messages("news")
+    gevent.spawn(host.broadcast, "news", "hello")
+    values.append(next(reader).value)
+    # gevent keeps the frame that destroys a hub.
+    del reader
+    gevent.get_hub().destroy(destroy_loop=True)
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (50, 50))
+for _ in range(50):
+    thread = threading.Thread(target=read)
+    thread.start()
+    thread.join()
+    gc.collect()
+print(len(values))
+"""
+    assert run_python("-c", code).stdout == "50\n"

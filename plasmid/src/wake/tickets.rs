@@ -50,13 +50,13 @@ impl Tickets {
         Waker::from(Arc::new(Ticket { number, tickets: self.clone() }))
     }
 
-    /// Takes the posted numbers. A forked child gets none of its parent's.
-    pub fn take(&self) -> Vec<u64> {
+    /// Takes the posted numbers. A forked child gets `None`, and must end all waits instead.
+    pub fn take(&self) -> Option<Vec<u64>> {
         if self.forks != forks() {
-            return Vec::new();
+            return None;
         }
         self.signal.take();
-        std::mem::take(&mut self.posted())
+        Some(std::mem::take(&mut self.posted()))
     }
 
     /// Blocks until a number is posted. It can return earlier.

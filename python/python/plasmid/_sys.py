@@ -24,7 +24,7 @@ if sys.platform == "win32":
     def _keep_delivering() -> None:
         while True:
             _tickets.wait()
-            for number in _tickets.take():
+            for number in _tickets.take() or []:
                 _deliver(number)
 
     threading.Thread(target=_keep_delivering, name="plasmid-wake", daemon=True).start()
@@ -42,16 +42,14 @@ if sys.platform == "win32":
 else:
     import weakref
 
-    from ._loops.tickets import tickets_of
+    from ._loops.tickets import take_among, tickets_of
 
     class _Events(dict[int, asyncio.Event]):
         """The events of the waits in one loop, by the numbers of their tickets."""
 
         def deliver(self, tickets: _Tickets) -> None:
-            for number in tickets.take():
-                # The wait may be over.
-                if number in self:
-                    self[number].set()
+            for number in take_among(tickets, self):
+                self[number].set()
 
     # The loop holds its events, so a loop that is dropped with waiting tasks takes them along.
     _events_of: weakref.WeakValueDictionary[_Tickets, _Events] = weakref.WeakValueDictionary()

@@ -3,14 +3,12 @@
 import contextlib
 import importlib
 import sys
-from collections.abc import Callable
+import time
+import weakref
 from typing import Protocol
 
 from .._native import _Tickets
-from .tickets import numbers, tickets_of
-
-# The longest time for which the courier outlasts the last wait.
-_COURIER_SECONDS = 0.5
+from .tickets import numbers, take_among, tickets_of
 
 
 class _ElapsedError(Exception):
@@ -22,12 +20,20 @@ class _Semaphore(Protocol):
     def release(self) -> object: ...
 
 
-# The waits of each hub that has a courier, by the numbers of their tickets.
-_waits_of: dict[_Tickets, dict[int, _Semaphore]] = {}
+class _Waits:
+    """The waits in one hub. One of them polls the tickets, and wakes the others."""
+
+    def __init__(self) -> None:
+        self.asleep: dict[int, _Semaphore] = {}
+        self.has_poller = False
+
+
+# Only the waiting greenlets hold these, so nothing outlasts their thread.
+_waits_of: weakref.WeakValueDictionary[_Tickets, _Waits] = weakref.WeakValueDictionary()
 
 
 class Hub:
-    """A hub. One greenlet, the courier, polls its tickets, and wakes the greenlets that wait."""
+    """The hub of one thread."""
 
     def __init__(self, hub: object) -> None:
         self._hub = hub
@@ -36,37 +42,37 @@ class Hub:
         return tickets_of(self._hub), next(numbers)
 
     def wait(self, tickets: _Tickets, number: int, seconds: float) -> None:
-        """Sleep until the ticket is posted, for at most some seconds."""
-        if tickets not in _waits_of:
-            self._spawn(lambda: self._carry(tickets))
-            _waits_of[tickets] = {}
-        waits = _waits_of[tickets]
-        semaphore = waits[number] = self._new_semaphore()
+        """Sleep until the ticket is posted, for at most some seconds. It can return earlier."""
+        deadline = time.monotonic() + seconds
+        waits = _waits_of.setdefault(tickets, _Waits())
+        semaphore = self._new_semaphore()
+        waits.asleep[number] = semaphore
         try:
-            semaphore.acquire(timeout=seconds)
+            if waits.has_poller:
+                semaphore.acquire(timeout=seconds)
+            left = deadline - time.monotonic()
+            if number in waits.asleep and not waits.has_poller and left > 0:
+                self._poll_for_all(tickets, waits, left)
         finally:
-            del waits[number]
+            waits.asleep.pop(number, None)
+            if waits.asleep and not waits.has_poller:
+                # That greenlet becomes the poller, or passes this on when it leaves.
+                next(iter(waits.asleep.values())).release()
 
-    def _carry(self, tickets: _Tickets) -> None:
-        waits = _waits_of[tickets]
+    def _poll_for_all(self, tickets: _Tickets, waits: _Waits, seconds: float) -> None:
+        waits.has_poller = True
         try:
-            while waits:
-                with contextlib.suppress(_ElapsedError):
-                    self._poll(tickets.descriptor(), _COURIER_SECONDS)
-                for number in tickets.take():
-                    # The wait may be over.
-                    if number in waits:
-                        waits[number].release()
+            with contextlib.suppress(_ElapsedError):
+                self._poll(tickets.descriptor(), seconds)
+            for number in take_among(tickets, waits.asleep):
+                waits.asleep.pop(number).release()
         finally:
-            del _waits_of[tickets]
+            waits.has_poller = False
 
     def sleep(self, seconds: float) -> None:
         raise NotImplementedError
 
     def _poll(self, descriptor: int, seconds: float) -> None:
-        raise NotImplementedError
-
-    def _spawn(self, run: Callable[[], None]) -> None:
         raise NotImplementedError
 
     def _new_semaphore(self) -> _Semaphore:
@@ -80,9 +86,6 @@ class _Gevent(Hub):
     def _poll(self, descriptor: int, seconds: float) -> None:
         sys.modules["gevent._hub_primitives"].wait_read(descriptor, seconds, _ElapsedError())
 
-    def _spawn(self, run: Callable[[], None]) -> None:
-        sys.modules["gevent"].spawn_raw(run)
-
     def _new_semaphore(self) -> _Semaphore:
         semaphore: _Semaphore = importlib.import_module("gevent.lock").Semaphore(0)
         return semaphore
@@ -95,9 +98,6 @@ class _Eventlet(Hub):
     def _poll(self, descriptor: int, seconds: float) -> None:
         trampoline = sys.modules["eventlet.hubs"].trampoline
         trampoline(descriptor, read=True, timeout=seconds, timeout_exc=_ElapsedError)
-
-    def _spawn(self, run: Callable[[], None]) -> None:
-        sys.modules["eventlet"].spawn_n(run)
 
     def _new_semaphore(self) -> _Semaphore:
         semaphore: _Semaphore = sys.modules["eventlet"].Semaphore(0)

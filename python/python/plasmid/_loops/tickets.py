@@ -3,6 +3,7 @@
 import itertools
 import os
 import weakref
+from collections.abc import Collection
 
 from .._native import _Tickets
 
@@ -23,3 +24,12 @@ def tickets_of(loop: object) -> _Tickets:
     tickets = _Tickets()
     _known[loop] = (os.getpid(), weakref.ref(tickets))
     return tickets
+
+
+def take_among(tickets: _Tickets, waiting: Collection[int]) -> list[int]:
+    """Take the posted numbers, and return those of them whose waits are not over."""
+    posted = tickets.take()
+    if posted is None:
+        # No change will come in a forked child. The next call of each reader says why.
+        return list(waiting)
+    return [number for number in posted if number in waiting]
