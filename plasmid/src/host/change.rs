@@ -37,10 +37,12 @@ impl Host {
         let shared_writes = writing.host.shared_write_count();
         let result = work(&mut writing.host);
         if has_storage {
-            self.unlock_and_store(writing, shared_writes)?;
+            self.unlock_and_store(writing, shared_writes)
+                .inspect_err(|_| self.waiters().on_write())?;
         } else {
             self.lock().end_write(writing);
         }
+        self.waiters().on_write();
         Ok(result)
     }
 
@@ -102,7 +104,11 @@ impl Host {
         let is_ready = |host: &Guarded| {
             self.accepts_writes() && !host.is_behind() && persist::unsaved_len(host) < MAX_UNSAVED
         };
-        self.inner.host.try_write(is_ready, work)
+        let result = self.inner.host.try_write(is_ready, work)?;
+        if result.is_ok() {
+            self.waiters().on_write();
+        }
+        Ok(result)
     }
 
     /// Whether each write is in the state file before readers and peers see it.

@@ -26,7 +26,7 @@ pub(crate) struct Goal {
     pub(crate) wants_store: bool,
     /// The wait ignores refused updates unless they are from this writer. `None` means this host.
     pub(crate) writer: Option<ShortId>,
-    /// The number of writes that the host had made when the program asked for its whole state.
+    /// The number of writes that the program had called when it asked for the host's whole state.
     pub(crate) writes: Option<u64>,
 }
 

@@ -21,6 +21,9 @@ const MAX_PAUSED: usize = 64;
 pub(crate) struct Waiters {
     /// The number of waits that have ever begun. A wait's sequence number is its *ticket*.
     tickets: AtomicU64,
+    /// The number of the program's calls that write. One that changes nothing counts too, because
+    /// the peers may still lack the state that has made it needless.
+    writes: AtomicU64,
     /// The length of `waiting`.
     len: AtomicUsize,
     waiting: Mutex<Vec<Arc<Goal>>>,
@@ -50,6 +53,16 @@ impl Waiters {
         let mut waiting = self.waiting();
         waiting.retain(|other| other.ticket != goal.ticket);
         self.len.store(waiting.len(), Ordering::SeqCst);
+    }
+
+    /// Call this when peers can get the result of a write, and before its call returns.
+    #[inline]
+    pub(crate) fn on_write(&self) {
+        self.writes.fetch_add(1, Ordering::Release);
+    }
+
+    pub(crate) fn writes(&self) -> u64 {
+        self.writes.load(Ordering::Acquire)
     }
 
     /// Keeps a wait pending, although its caller is gone.

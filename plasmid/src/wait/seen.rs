@@ -110,7 +110,7 @@ impl Host {
         let goal = self.read(|host| match version {
             // Peers do not acknowledge single shared writes. Those need the whole state.
             Some(at) if !host.is_shared_version(at) => Goal { version, ..Goal::new(quorum) },
-            _ => Goal { writes: Some(host.written_count()), ..Goal::new(quorum) },
+            _ => Goal { writes: Some(self.waiters().writes()), ..Goal::new(quorum) },
         })?;
         let mut waiting = match self.waiters().resume(&goal) {
             Some(paused) => self.wait_for(paused),

@@ -372,6 +372,40 @@ fn a_repeated_wait_covers_the_writes_since_the_last_call() {
 }
 
 #[test]
+fn a_repeated_wait_covers_a_delete_that_the_host_had_already_received() {
+    let a = host("a");
+    let b = host("b");
+    let c = host("c");
+    let mut to_b = Connection::new(&a, &b, Mode::PushPull);
+    let mut to_c = Connection::new(&a, &c, Mode::PushPull);
+    let have_both_all = || a.wait_seen(None, Some(2), Duration::ZERO).is_ok();
+    a.shared().set("k", "v").expect("within the limits");
+    assert!(!have_both_all());
+    confirm(&mut to_b);
+    confirm(&mut to_c);
+    c.shared().delete("k").expect("an open host");
+    to_c.gossip();
+    a.shared().delete("k").expect("an open host");
+    assert!(!have_both_all(), "b still has the key");
+}
+
+#[test]
+fn a_key_that_expires_does_not_start_a_repeated_wait_anew() {
+    let a = host("a");
+    let b = host("b");
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    let start = Duration::from_secs(1_766_000_000);
+    a.tick_at(start).expect("a host");
+    b.tick_at(start).expect("a host");
+    b.shared().set_expiring("lease", "mine", Duration::from_secs(1)).expect("within the limits");
+    connection.gossip();
+    assert!(!has_peer_all(&a));
+    confirm(&mut connection);
+    a.tick_at(start + Duration::from_secs(2)).expect("a host");
+    assert!(has_peer_all(&a));
+}
+
+#[test]
 fn repeated_waits_signal_an_event_loop_only_when_they_begin_and_expire() {
     let a = host("a");
     let tick = |second: u64| a.tick_at(Duration::from_secs(1_766_000_000 + second));
