@@ -67,6 +67,19 @@ mod unix {
         unsafe { libc::atexit(hook) };
     });
 
+    /// Runs when the library is loaded, so before any fork: see [`plasmid::thread_builder`].
+    #[cfg(target_os = "linux")]
+    #[used]
+    // SAFETY: the section holds functions without a result, and this one only reads the headers of
+    // the loaded objects.
+    #[unsafe(link_section = ".init_array")]
+    static MEASURE_STACK: extern "C" fn() = {
+        extern "C" fn measure() {
+            drop(plasmid::thread_builder());
+        }
+        measure
+    };
+
     /// Registers a fork handler, once per process.
     pub(crate) fn detect_forks() {
         extern "C" fn forked() {

@@ -58,6 +58,8 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     // Make `isinstance(host.shared, MutableMapping)` true.
     let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
     mapping.call_method1("register", (py.get_type::<shared_map::SharedMap>(),))?;
+    // The first call must come before any fork.
+    drop(plasmid::thread_builder());
     // A forked child must not write to the hosts that it inherits.
     Ok(sys::detect_forks()?)
 }

@@ -10,7 +10,8 @@ use crate::toolchain::{WARNINGS, repository, run, scratch};
 const DIRECTORIES: [&str; 3] = ["examples", "tests/c", "tests/distribution"];
 
 /// These need the headers of libuv and of glibc.
-const LEFT_OUT: [&str; 2] = ["examples/c/libuv.c", "tests/c/node_starts.c"];
+const LEFT_OUT: [&str; 3] =
+    ["examples/c/libuv.c", "tests/c/node_after_locked_fork.c", "tests/c/node_starts.c"];
 
 fn files_below(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();

@@ -10,10 +10,11 @@ use crate::toolchain::{
 };
 
 /// The programs in tests/c that have a test of their own.
-const SPECIAL: [&str; 8] = [
+const SPECIAL: [&str; 9] = [
     "neighbours",
     "no_exceptions",
     "no_threads",
+    "node_after_locked_fork",
     "node_starts",
     "panic",
     "plugin_loader",
@@ -59,6 +60,13 @@ fn programs_succeed_with_the_shared_library() {
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
 fn nodes_leak_nothing() {
     run(&mut Command::new(build("tests/c/node_starts.c", C99, Linking::Shared, &[])));
+}
+
+#[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
+fn a_child_starts_a_node_although_the_loader_is_locked() {
+    let source = "tests/c/node_after_locked_fork.c";
+    run(&mut Command::new(build(source, C99, Linking::Shared, &[])));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Starts the background threads of a node.
 
 use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{self, JoinHandle};
 
 use nix::sys::signal::{SigSet, SigmaskHow};
@@ -16,9 +17,10 @@ pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> io::Resu
 
 /// Takes a boxed closure, so that the large generic `Builder::spawn` is compiled only once.
 fn spawn_boxed(name: &str, run: Box<dyn FnOnce() + Send>) -> io::Result<JoinHandle<()>> {
+    let builder = thread_builder().name(name.into());
     // The thread inherits the mask.
     let before = SigSet::all().thread_swap_mask(SigmaskHow::SIG_SETMASK);
-    let thread = thread_builder().name(name.into()).spawn(run);
+    let thread = builder.spawn(run);
     if let Ok(before) = before {
         let _ = before.thread_set_mask();
     }
@@ -26,9 +28,17 @@ fn spawn_boxed(name: &str, run: Box<dyn FnOnce() + Send>) -> io::Result<JoinHand
 }
 
 /// Returns a builder for a thread whose stack is large enough in any program.
+///
+/// The first call takes a lock of the dynamic loader, which the child of a fork may never get. So
+/// a binding makes that call when it is loaded.
 #[doc(hidden)]
 pub fn thread_builder() -> thread::Builder {
-    thread::Builder::new().stack_size(STACK_BYTES + thread_local_bytes())
+    // A `OnceLock` would be another such lock.
+    static SIZE: AtomicUsize = AtomicUsize::new(0);
+    if SIZE.load(Ordering::Relaxed) == 0 {
+        SIZE.store(STACK_BYTES + thread_local_bytes(), Ordering::Relaxed);
+    }
+    thread::Builder::new().stack_size(SIZE.load(Ordering::Relaxed))
 }
 
 /// The size of the thread-local variables of the program and its libraries. glibc takes them out
