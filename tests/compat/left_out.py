@@ -42,6 +42,9 @@ PYTHON_IN_OLDEST = {
     ),
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_host.py::test_hosts_without_a_seed_choose_at_random": BYTES + " (these have a sketch)",
+    "test_durable_processes.py::test_a_forked_child_does_not_close_the_file_of_its_parent": (
+        OPEN_FILE
+    ),
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
     "test_durable.py::test_a_wrong_file_is_refused_and_not_changed[<lambda>-DamagedError-is dam": (
