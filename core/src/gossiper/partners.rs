@@ -122,14 +122,18 @@ pub(super) fn on_overdue(
 ) -> Vec<Callee> {
     let mut callees = Vec::new();
     let is_expected = members.may_be_out_of_reach(short);
+    let is_relayed = members.is_relayed(short);
     let Some(member) = members.get_mut(short) else { return callees };
     let is_new = !member.route.is_broken() && member.heard_at <= Some(started);
     if let Some(address) = member.route.on_overdue() {
         callees.push(Callee { address: address.into(), ..member.callee() });
     }
-    // If the member stays silent, the answers of its relays decide whether it is relayed.
-    for relay in member.card.relays.clone() {
-        callees.extend(members.undoubted(relay).map(Member::callee));
+    // If the member stays silent, the answers of its relays decide whether it is relayed. Once it
+    // is, they decide nothing, and the pings could follow a cycle of silent relays for ever.
+    if !is_relayed {
+        for relay in member.card.relays.clone() {
+            callees.extend(members.undoubted(relay).map(Member::callee));
+        }
     }
     if is_new && !is_expected {
         callees.extend(spread(members, short, now));

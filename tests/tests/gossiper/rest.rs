@@ -1,6 +1,6 @@
 //! On any network, an idle cluster comes to rest, passes a write on at once, and notices a death.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -134,6 +134,11 @@ fn a_miss_that_cannot_help_gives_way_to_another() {
     come_to_rest_with_few_links(88_871_937);
 }
 
+#[test]
+fn pings_do_not_follow_a_cycle_of_relays_for_ever() {
+    come_to_rest_with_few_links(1_865_770_971);
+}
+
 fn come_to_rest_with_few_links(seed: u64) {
     let rng = &mut Rng::with_seed(seed);
     let count = rng.usize(3..12);
@@ -150,8 +155,17 @@ fn come_to_rest_with_few_links(seed: u64) {
     net.loss = Box::new(move |from, to| f64::from(!open.contains(&(from, to))));
     stay_alive(net, 0, 240_000);
 
+    net.log = Some(Vec::new());
     let sent = rest(net);
     assert!(sent.iter().sum::<u64>() <= 650 * count as u64, "{sent:?} on {links:?}");
+    let mut in_vain = BTreeMap::new();
+    for datagram in net.log.take().expect("a log") {
+        let link = (datagram.from, datagram.to);
+        if !links.contains(&link) {
+            *in_vain.entry(link).or_insert(0) += 1;
+        }
+    }
+    assert!(in_vain.values().all(|calls| *calls <= 60), "{in_vain:?} on {links:?}");
 
     let dead = rng.usize(..count);
     net.stop(dead);
