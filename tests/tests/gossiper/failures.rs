@@ -61,16 +61,21 @@ fn a_member_with_a_bad_link_fails_no_other() {
 
 #[test]
 fn a_member_that_only_others_reach_stays_alive_and_up_to_date() {
-    let shapes: [fn(usize, usize) -> bool; 3] =
-        [|a, b| a + b != 1, |a, b| a == 0 || b == 0, |a, b| a.abs_diff(b) == 1];
-    seeds(3, |seed| {
-        let (mut net, has_link) = (cluster(seed, 8), shapes[seed as usize % 3]);
-        net.loss = Box::new(move |from, to| if has_link(from, to) { 0.1 } else { 1.0 });
+    type Shape = fn(usize, usize) -> bool;
+    let gap: Shape = |a, b| a + b != 1;
+    let star: Shape = |a, b| a == 0 || b == 0;
+    let chain: Shape = |a, b| a.abs_diff(b) == 1;
+    // In the chain, a doubt has only one way, of six hops. A lost push costs about an interval.
+    let cases = [(gap, 0.1, 0), (star, 0.1, 0), (chain, 0.0, 0), (chain, 0.1, 6_000)];
+    seeds(4, |seed| {
+        let (has_link, loss, repairs_ms) = cases[seed as usize % 4];
+        let mut net = cluster(seed, 8);
+        net.loss = Box::new(move |from, to| if has_link(from, to) { loss } else { 1.0 });
         stay_alive(&mut net, 0, 120_000);
         set(&mut net, 1, "news", b"1");
         net.until(10_000, |it| it.get(1, "news").is_some()).expect("the write");
         net.stop(7);
-        net.until(VERDICT_MS, has_failed(7)).expect("a verdict");
+        net.until(VERDICT_MS + repairs_ms, has_failed(7)).expect("a verdict");
     });
 }
 
