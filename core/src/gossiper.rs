@@ -680,6 +680,7 @@ impl Gossiper {
         if is_round_due {
             doubted.extend(self.detector.check_cleared(&mut self.members, now));
         }
+        doubted.extend(self.detector.recall_approached(&mut self.members));
         for call in silent {
             doubted.extend(self.detector.on_silence(host, &mut self.members, &call, now));
             self.seeds.on_silence(&call.callee.address, call.started);

@@ -159,6 +159,20 @@ impl Detector {
         checks
     }
 
+    /// Calls the failed members of which a neighbour is back. A member that has failed together
+    /// with its neighbours has no doubt to refute, so it would give no sign of life by itself.
+    pub(super) fn recall_approached(&self, members: &mut Members) -> NewCalls {
+        let mut calls = Vec::new();
+        for short in members.take_approached() {
+            if let Some(member) = members.get(short)
+                && !self.doubts.contains(&member.tag)
+            {
+                calls.push((member.suspect(), Purpose::Recall));
+            }
+        }
+        calls
+    }
+
     /// Starts to judge the members whose cards are missing. Call this when no pull is under way.
     pub(super) fn meet_cardless(&self, view: &View, members: &mut Members, now: u64) {
         self.cardless.meet(view, members, |_| true, now);

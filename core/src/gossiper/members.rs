@@ -40,6 +40,8 @@ pub(super) struct Members {
     neighbours: Neighbours,
     /// The members with neighbours that answer this host, or to which a chain leads from those.
     connected: BTreeSet<ShortId>,
+    /// The failed members of which a neighbour has just got a chain.
+    approached: BTreeSet<ShortId>,
 }
 
 // The list of members, read from their cards.
@@ -53,6 +55,7 @@ impl Members {
             evicted: Vec::new(),
             neighbours: Neighbours::default(),
             connected: BTreeSet::new(),
+            approached: BTreeSet::new(),
         }
     }
 
@@ -350,8 +353,18 @@ impl Members {
             {
                 member.health = Health::Alive;
             }
+            for neighbour in self.neighbours.of(*short) {
+                if self.all.get(&neighbour).is_some_and(|it| it.health == Health::Failed) {
+                    self.approached.insert(neighbour);
+                }
+            }
         }
         before.difference(&self.connected).copied().collect()
+    }
+
+    /// Returns the failed members of which a neighbour has got a chain since the last call.
+    pub(super) fn take_approached(&mut self) -> BTreeSet<ShortId> {
+        mem::take(&mut self.approached)
     }
 
     /// Whether a member is live, and no card has an open doubt about it.

@@ -362,3 +362,29 @@ fn a_late_answer_delays_a_verdict_by_few_round_trips() {
     net.run(20_000);
     expect_verdict(net, &[1], VERDICT_MS + 6 * 4_000);
 }
+
+#[test]
+fn members_that_were_cut_off_soon_know_who_is_alive() {
+    seeds(6, |seed| {
+        let rng = &mut Rng::with_seed(seed);
+        let servers = rng.usize(1..=3);
+        let count = servers + rng.usize(5..40);
+        let dead = count - 1;
+        // One device is offline, or any members are on the other side of a partition.
+        let mut side = BTreeSet::from([servers]);
+        if rng.bool() {
+            side.extend((0..count).filter(|_| rng.bool()));
+        }
+        println!("{side:?} are cut off, of {count} members with {servers} servers");
+        let net = &mut fleet(seed, servers, count - servers, 0);
+        net.run(60_000);
+        net.stop(dead);
+        net.run(VERDICT_MS);
+        let is_cut = move |from, to| side.contains(&from) != side.contains(&to);
+        net.loss = Box::new(move |from, to| f64::from(is_cut(from, to)));
+        net.run([5_000, 20_000, 120_000][seed as usize % 3] + rng.u64(..15_000));
+        net.loss = Box::new(|_, _| 0.0);
+        net.watch(VERDICT_MS, |at, it| assert!(has_failed(dead)(it), "at {at}"));
+        net.until(0, |it| it.host.others_alive() == count - 2).expect("all returns");
+    });
+}
