@@ -36,6 +36,13 @@ pub(super) fn draw_size(seed: u64) -> usize {
     }
 }
 
+/// The further time that a node needs for `count` members that answer no call. It probes 192 at a
+/// time, as "Member states" in `docs/reference/lifecycle.md` says.
+fn time_for_probes(count: usize) -> Duration {
+    let further_batches = count.saturating_sub(1) / 192;
+    Duration::from_millis(1_200) * further_batches as u32
+}
+
 impl Fleet {
     /// Starts `size` nodes. The first machine has the seeds, and no fault ends it for good.
     pub(super) fn new(size: usize, seed: u64) -> Self {
@@ -190,11 +197,12 @@ impl Fleet {
             let late = healthy.find(|at| state(*at).is_some_and(|it| it != MemberState::Failed));
             assert_eq!(late, None, "a node does not know of {member} after {limit:?}");
         }
+        let spread = 2 * SECOND + time_for_probes(dead.len());
         let mut times = BTreeMap::new();
         for (time, _, id) in &self.cluster.record.accusations[known..] {
             let first = *times.entry(id).or_insert(*time);
             let name = id.escape_ascii();
-            assert!(*time <= first + 2 * SECOND, "views of {name} differ: {first:?} to {time:?}");
+            assert!(*time <= first + spread, "views of {name} differ: {first:?} to {time:?}");
         }
     }
 
@@ -224,7 +232,7 @@ impl Fleet {
             let node = &fleet.cluster.nodes[at];
             let is_hidden =
                 node.port.is_none() || fleet.cluster.network.machines[node.machine].is_behind_nat;
-            if is_hidden { 3 * SECOND } else { SECOND }
+            if is_hidden { 3 * SECOND + time_for_probes(dead.len()) } else { SECOND }
         });
         self.expect_newcomer(&dead);
     }
