@@ -320,6 +320,9 @@ impl Engine {
                 self.turn_at = now;
             }
             EngineEvent::Requested(Request::Close(timeout)) => {
+                if !self.closing.has_begun() {
+                    self.receipts.on_closing();
+                }
                 if let Some(ending) = self.closing.begin(timeout, context!(self))? {
                     return self.finish(ending);
                 }
@@ -602,6 +605,7 @@ impl Engine {
                 }
                 self.actions.push_back(Action::Ring(step));
             }
+            Command::TellUpload(is_uploading) => self.layout.on_upload(is_uploading),
             Command::ReadCards => self.membership.scan_now(),
             Command::Depart => self.membership.depart(self.storage.has_file())?,
             Command::Store => self.storage.request(),
@@ -821,6 +825,7 @@ impl Engine {
         let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
+            self.receipts.on_backlog();
         }
         self.dispatch()
     }
