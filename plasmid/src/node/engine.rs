@@ -286,7 +286,10 @@ impl Engine {
             EngineEvent::Rung => self.read_ring(false)?,
             EngineEvent::Drained => self.pushes.on_drained(self.layout.routes()),
             // While a socket is full, the changes for it wait in the host's state.
-            EngineEvent::Blocked(id) => self.links.hold(id, Hold::Socket),
+            EngineEvent::Blocked(id) => {
+                self.links.hold(id, Hold::Socket);
+                self.receipts.on_backlog();
+            }
             EngineEvent::Unblocked(id) => self.links.release(id, Hold::Socket, now)?,
             EngineEvent::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
             EngineEvent::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
@@ -770,7 +773,8 @@ impl Engine {
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pushes.on_tick(routes);
         self.freshness.on_tick();
-        let ring = self.siblings.problem(&self.layout, cx);
+        // A node that has departed leaves the ring, which is no problem.
+        let ring = self.siblings.problem(&self.layout, cx).filter(|_| !self.closing.is_parting());
         self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
         let is_lagging = self.freshness.rounded_lag() > BACKLOG;

@@ -314,7 +314,14 @@ fn check_upload(seed: u64, act: impl Fn(&mut Run, usize)) {
     let mut run = Run::new(life, seed);
     let writer = run.random_writer();
     let before = run.carried();
-    run.write(writer, 300);
+    if rng.bool() {
+        run.write(writer, 300);
+    } else {
+        for _ in 0..300 {
+            run.write(writer, 1);
+            run.cluster.advance(MS / 50);
+        }
+    }
     act(&mut run, writer);
     run.cluster.advance(7 * SECOND);
     for key in 1..=300 {
@@ -472,4 +479,19 @@ fn an_idle_node_writes_nothing_to_its_disk() {
     let before = disks.each_ref().map(contents);
     cluster.advance(120 * SECOND);
     assert!(disks.each_ref().map(contents) == before);
+}
+
+#[test]
+fn a_node_that_closes_slowly_does_not_miss_the_ring() {
+    let mut run = Run::new(Life { centre: 1, per_machine: 2, ..UPLINK }, 1);
+    for at in run.readers.clone() {
+        run.cluster.pause(at, 60 * SECOND);
+    }
+    let writer = run.random_writer();
+    run.write(writer, 1);
+    run.cluster.mailbox(writer).close(Some(9 * SECOND));
+    run.cluster.wake(writer);
+    run.cluster.advance(5 * SECOND);
+    let problems = run.cluster.mailbox(writer).status(|it| it.problems.list());
+    assert!(!problems.iter().any(|it| it.contains("shares no memory")), "{problems:?}");
 }
