@@ -265,15 +265,19 @@ impl Link {
         self.endpoint.pusher().is_some_and(Pusher::has_more)
     }
 
+    /// Whether changes wait for this connection, or this node has pushed many within `time`.
+    pub(crate) fn is_loaded(&self, time: Duration, now: Duration) -> bool {
+        let has_pushed = self.bulk_pushed_at.is_some_and(|at| now < at + time);
+        self.has_more() || self.is_held(Hold::Socket) || has_pushed
+    }
+
     /// Whether this node has filled the connection, and the peer is still taking its bytes. Once
     /// the socket holds the last of them, only the peer's lag shows that. It comes twice a tick.
     pub(crate) fn is_uploading(&self, now: Duration) -> bool {
         let is_recent = |at: Duration| now < at + TICK;
         let drain = if self.peer_backlog().lag_ms > 0 { UPLOAD } else { TICK };
-        let is_draining = self.bulk_pushed_at.is_some_and(|at| now < at + drain);
-        let is_full = self.has_more() || self.is_held(Hold::Socket) || is_draining;
         let is_heard = self.received.is_some_and(|received| is_recent(received.last_at));
-        is_full && (is_heard || is_recent(self.sent_at))
+        self.is_loaded(drain, now) && (is_heard || is_recent(self.sent_at))
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {
