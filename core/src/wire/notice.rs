@@ -26,8 +26,6 @@ pub struct Notice {
     pub is_full: bool,
     /// Whether the sender closes the connection, because no pushes use that connection.
     pub is_spare: bool,
-    /// Whether the sender is on the receiver's machine, and has a backlog for all other machines.
-    pub is_uploading: bool,
     /// The shared memory that the sender reads, if the receiver is on its machine.
     pub invitation: Option<Invitation>,
 }
@@ -64,8 +62,7 @@ impl Notice {
     pub const MAX_PATH: usize = 32;
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
-        let flags =
-            [self.wants_guard, self.is_warning, self.is_full, self.is_spare, self.is_uploading];
+        let flags = [self.wants_guard, self.is_warning, self.is_full, self.is_spare];
         out.push(flags.into_iter().rfold(0, |byte, is_set| byte << 1 | u8::from(is_set)));
         out.extend(self.path.iter().take(Self::MAX_PATH).flat_map(|it| it.to_be_bytes()));
     }
@@ -73,9 +70,9 @@ impl Notice {
     /// Reads the section of a push. Ignores unknown flags, and all bytes after the path.
     pub(super) fn read(mut reader: Reader<'_>, invitation: Option<Invitation>) -> Option<Self> {
         let flags = reader.byte().ok()?;
-        let [wants_guard, is_warning, is_full, is_spare, is_uploading] =
-            [1, 2, 4, 8, 16].map(|flag| flags & flag > 0);
+        let [wants_guard, is_warning, is_full, is_spare] =
+            [1, 2, 4, 8].map(|flag| flags & flag > 0);
         let path = core::iter::from_fn(|| reader.u64().ok()).take(Self::MAX_PATH).collect();
-        Some(Notice { path, wants_guard, is_warning, is_full, is_spare, is_uploading, invitation })
+        Some(Notice { path, wants_guard, is_warning, is_full, is_spare, invitation })
     }
 }

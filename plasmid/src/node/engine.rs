@@ -286,10 +286,7 @@ impl Engine {
             EngineEvent::Rung => self.read_ring(false)?,
             EngineEvent::Drained => self.pushes.on_drained(self.layout.routes()),
             // While a socket is full, the changes for it wait in the host's state.
-            EngineEvent::Blocked(id) => {
-                self.links.hold(id, Hold::Socket);
-                self.receipts.on_backlog();
-            }
+            EngineEvent::Blocked(id) => self.links.hold(id, Hold::Socket),
             EngineEvent::Unblocked(id) => self.links.release(id, Hold::Socket, now)?,
             EngineEvent::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
             EngineEvent::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
@@ -323,9 +320,6 @@ impl Engine {
                 self.turn_at = now;
             }
             EngineEvent::Requested(Request::Close(timeout)) => {
-                if !self.closing.has_begun() {
-                    self.receipts.on_closing();
-                }
                 if let Some(ending) = self.closing.begin(timeout, context!(self))? {
                     return self.finish(ending);
                 }
@@ -608,7 +602,6 @@ impl Engine {
                 }
                 self.actions.push_back(Action::Ring(step));
             }
-            Command::TellUpload(is_uploading) => self.layout.on_upload(is_uploading),
             Command::ReadCards => self.membership.scan_now(),
             Command::Depart => self.membership.depart(self.storage.has_file())?,
             Command::Store => self.storage.request(),
@@ -773,8 +766,7 @@ impl Engine {
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pushes.on_tick(routes);
         self.freshness.on_tick();
-        // A node that has departed leaves the ring, which is no problem.
-        let ring = self.siblings.problem(&self.layout, cx).filter(|_| !self.closing.is_parting());
+        let ring = self.siblings.problem(&self.layout, cx);
         self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
         let is_lagging = self.freshness.rounded_lag() > BACKLOG;
@@ -829,7 +821,6 @@ impl Engine {
         let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
-            self.receipts.on_backlog();
         }
         self.dispatch()
     }

@@ -54,8 +54,6 @@ pub(crate) enum Command {
     Repair(LinkId),
     /// Give this peer the next write first.
     Prefer(ShortId),
-    /// Tell the siblings whether each of this node's routes to other machines has a backlog.
-    TellUpload(bool),
     Ring(RingStep),
     /// Read the membership data that the other nodes publish, and publish this node's own.
     ReadCards,

@@ -208,7 +208,8 @@ impl Health {
         }
         let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
-            let is_loaded = link.is_loaded(BEHIND_BACKLOG, now);
+            let is_loaded =
+                link.has_more() || link.bulk_pushed_at.is_some_and(|at| now < at + BEHIND_BACKLOG);
             let queue = if is_loaded { BEHIND_BACKLOG } else { link.highest_lag() };
             let patience = self.patience(link.tag()) + queue.min(BEHIND_BACKLOG);
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {

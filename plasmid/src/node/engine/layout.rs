@@ -117,8 +117,6 @@ pub(super) struct Layout {
     warned: BTreeSet<ShortId>,
     /// This node's invitation to its ring.
     invitation: Option<Invitation>,
-    /// Whether each route to another machine has a backlog. Notices tell the siblings.
-    is_uploading: bool,
     ring_steps: RingSteps,
     /// When to choose the routes again, and when to build the bridges that are missing.
     choose_at: Option<Duration>,
@@ -143,7 +141,7 @@ impl Layout {
     }
 
     /// The connections on the routes.
-    pub(super) fn routed(&self) -> impl Iterator<Item = LinkId> {
+    fn routed(&self) -> impl Iterator<Item = LinkId> {
         self.routes.peers.iter().filter_map(|peer| self.carrier(*peer))
     }
 
@@ -194,11 +192,6 @@ impl Layout {
 
     pub(super) const fn on_ring(&mut self, invitation: Option<Invitation>) {
         self.invitation = invitation;
-        self.choose_now();
-    }
-
-    pub(super) const fn on_upload(&mut self, is_uploading: bool) {
-        self.is_uploading = is_uploading;
         self.choose_now();
     }
 
@@ -514,7 +507,6 @@ impl Layout {
         notice.wants_guard = self.guard == Some(peer);
         notice.invitation = if self.plan.shares_memory(peer) { self.invitation } else { None };
         notice.is_warning = self.warned.contains(&peer);
-        notice.is_uploading = self.is_uploading && self.plan.distance(peer) == MACHINE;
         let request = if self.routes.relay == Some(peer) {
             Some(self.routes.direct.iter().copied().collect())
         } else {

@@ -33,7 +33,7 @@ impl<'a> Filter<'a> {
         receipts: &ReceiptService,
         closing: &Closing,
     ) -> Self {
-        Filter { link, layout, needs_own: receipts.is_asking(link) || closing.is_parting() }
+        Filter { link, layout, needs_own: receipts.is_asking(link) || closing.has_begun() }
     }
 
     pub(super) fn passes(&self, peer: ShortId, source: Source) -> bool {

@@ -10,7 +10,6 @@
 
 mod asking;
 mod seeking;
-mod upload;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +24,6 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::SeekingPlan;
-use crate::node::engine::receipts::upload::Upload;
 use crate::node::engine::times::{GIVE_UP, MOMENT, PROPAGATION, REPAIR_DELAY};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::{Peers, Quorum};
@@ -53,7 +51,6 @@ pub(super) struct ReceiptService {
     held: BTreeMap<LinkId, u64>,
     /// When each pending wait was first seen here, by its *ticket* (its sequence number).
     waits: BTreeMap<u64, Duration>,
-    upload: Upload,
     next_at: Duration,
 }
 
@@ -74,22 +71,6 @@ impl ReceiptService {
         // The relay's backlog can also come from others, and never end.
         let patience = if relay.has_backlog() { GIVE_UP } else { REPAIR_DELAY };
         self.is_courier && relay.bulk_pushed_at.is_some_and(|at| cx.now < at + patience)
-    }
-
-    /// Whether this node's machine is uploading, and the waits still leave that to the routes.
-    pub(super) fn awaits_upload(&self, now: Duration) -> bool {
-        self.upload.holds_waits(now)
-    }
-
-    /// Records that changes wait for a connection, which may begin an upload.
-    pub(super) const fn on_backlog(&mut self) {
-        if !self.upload.is_sending() {
-            self.next_at = Duration::ZERO;
-        }
-    }
-
-    pub(super) const fn on_closing(&mut self) {
-        self.upload.on_closing();
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -199,7 +180,6 @@ impl ReceiptService {
     /// Sends the answers that are ready, and asks for the receipts that are missing.
     pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) -> Result<(), Error> {
         self.next_at = Duration::MAX;
-        self.upload.poll(layout, cx);
         self.held.retain(|link, request| {
             let is_stored = cx.storage.result(*request) == Some(true);
             if is_stored {
@@ -216,8 +196,7 @@ impl ReceiptService {
             self.next_at = cx.now + PROPAGATION;
             return Ok(());
         }
-        let mut plan =
-            SeekingPlan::new(self.is_relay_delivering(layout, cx), self.upload.holds_waits(cx.now));
+        let mut plan = SeekingPlan::new(self.is_relay_delivering(layout, cx));
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));

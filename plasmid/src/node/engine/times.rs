@@ -81,10 +81,6 @@ pub(super) const LAG_STEP: Duration = scale(TICK, 1, 2);
 /// A longer lag shows a backlog. A shorter one can come from a large value on a link with room.
 pub(super) const BACKLOG: Duration = TICK;
 
-/// The longest time for which a wait leaves an upload to the routes. The slow link may be that of
-/// their peers, so a closing node keeps a quarter of its longest wait for other peers.
-pub(super) const UPLOAD: Duration = scale(HAND_OVER, 15, 4);
-
 /// A link is too slow if its backlog has lasted this long.
 pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
 

@@ -304,83 +304,6 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
     });
 }
 
-/// An office with a zone of its own writes behind an uplink of 2 Mbit/s.
-const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 250_000, load: 0.0, ..BRANCH };
-
-/// Lets a node of the office write what the uplink carries in six seconds, and then does `act`.
-///
-/// The callers have fixed seeds. With about one seed in 600, the queue makes a node in the centre
-/// open a connection across the link, and the first round there fetches another copy.
-fn check_upload(seed: u64, act: impl Fn(&mut Run, usize)) {
-    let mut rng = Rng::with_seed(seed);
-    let life = Life { centre: rng.usize(1..=8), per_machine: rng.usize(1..=3), ..UPLINK };
-    let mut run = Run::new(life, seed);
-    let writer = run.random_writer();
-    let before = run.carried();
-    if rng.bool() {
-        run.write(writer, 300);
-    } else {
-        for _ in 0..300 {
-            run.write(writer, 1);
-            run.cluster.advance(MS / 50);
-        }
-    }
-    act(&mut run, writer);
-    run.cluster.advance(7 * SECOND);
-    for key in 1..=300 {
-        assert!(run.readers.iter().all(|at| run.cluster.has_flag(*at, &key.to_string())), "{key}");
-    }
-    assert!(run.carried() - before < 1_950_000, "{}", run.carried() - before);
-}
-
-#[test]
-fn a_wait_for_another_machine_sends_an_upload_once() {
-    for seed in 1..=24 {
-        check_upload(seed, |run, writer| {
-            run.cluster.advance(5 * MS);
-            let host = run.cluster.host(writer).expect("a running node");
-            let quorum = Quorum::default().machines(1);
-            let seen = host.begin_wait_stored_by(quorum).expect("an open host");
-            assert!(run.cluster.wait(writer, "300", seen, 8 * SECOND).0.is_ok());
-        });
-    }
-}
-
-#[test]
-fn nodes_that_close_beside_an_upload_send_it_once_and_whole() {
-    for seed in 1..=48 {
-        check_upload(seed, |run, writer| {
-            let closing = match seed % 3 {
-                0 => vec![writer],
-                1 => vec![run.random_writer()],
-                _ => run.writers.clone(),
-            };
-            assert_eq!(run.cluster.close_all(&closing), [""; 0]);
-        });
-    }
-}
-
-#[test]
-fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_relay() {
-    for is_frozen in [true, false] {
-        let mut cluster = Cluster::switched_off(4, 1, 1);
-        cluster.nodes[3].port = None;
-        cluster.nodes[3].place.zone = Some("office".into());
-        let mut cluster = cluster.settle_in_order(0..4);
-        if is_frozen {
-            cluster.pause(0, 60 * SECOND);
-        } else {
-            cluster.network.bottlenecks = vec![Bottleneck::new(50_000, 200 * MS); 2];
-            cluster.network.machines[0].zone = 1;
-        }
-        (0..300).for_each(|key| cluster.write_flag(3, &key.to_string(), 5_000));
-        cluster.perform_actions(3);
-        let (time, warnings) = cluster.close_node(3);
-        assert!(time <= 10 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
-        assert!(cluster.has_flag(1, "299") || cluster.has_flag(2, "299"), "{is_frozen}");
-    }
-}
-
 #[test]
 fn a_node_that_was_paused_blames_no_link() {
     let mut run = Run::new(Life { centre: 1, ..BRANCH }, 1);
@@ -482,19 +405,4 @@ fn an_idle_node_writes_nothing_to_its_disk() {
     let before = disks.each_ref().map(contents);
     cluster.advance(120 * SECOND);
     assert!(disks.each_ref().map(contents) == before);
-}
-
-#[test]
-fn a_node_that_closes_slowly_does_not_miss_the_ring() {
-    let mut run = Run::new(Life { centre: 1, per_machine: 2, ..UPLINK }, 1);
-    for at in run.readers.clone() {
-        run.cluster.pause(at, 60 * SECOND);
-    }
-    let writer = run.random_writer();
-    run.write(writer, 1);
-    run.cluster.mailbox(writer).close(Some(9 * SECOND));
-    run.cluster.wake(writer);
-    run.cluster.advance(5 * SECOND);
-    let problems = run.cluster.mailbox(writer).status(|it| it.problems.list());
-    assert!(!problems.iter().any(|it| it.contains("shares no memory")), "{problems:?}");
 }

@@ -13,7 +13,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::links::inflow::Inflow;
-use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK, UPLOAD};
+use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -149,8 +149,6 @@ pub(crate) struct Link {
     message_len: usize,
     /// The number of bytes that have arrived since this node has last sent any.
     bytes_since_send: usize,
-    /// The last time at which the socket has taken bytes from this node.
-    sent_at: Duration,
     /// The last time at which this node has shown life without being asked.
     shown_at: Duration,
     pub(crate) received: Option<Received>,
@@ -190,7 +188,6 @@ impl Link {
             message_at: now,
             message_len: 0,
             bytes_since_send: 0,
-            sent_at: now,
             shown_at: Duration::ZERO,
             received: None,
             bulk_at: Duration::ZERO,
@@ -263,21 +260,6 @@ impl Link {
     /// Whether this node has more changes for the connection than it has sent.
     pub(crate) fn has_more(&self) -> bool {
         self.endpoint.pusher().is_some_and(Pusher::has_more)
-    }
-
-    /// Whether changes wait for this connection, or this node has pushed many within `time`.
-    pub(crate) fn is_loaded(&self, time: Duration, now: Duration) -> bool {
-        let has_pushed = self.bulk_pushed_at.is_some_and(|at| now < at + time);
-        self.has_more() || self.is_held(Hold::Socket) || has_pushed
-    }
-
-    /// Whether this node has filled the connection, and the peer is still taking its bytes. Once
-    /// the socket holds the last of them, only the peer's lag shows that. It comes twice a tick.
-    pub(crate) fn is_uploading(&self, now: Duration) -> bool {
-        let is_recent = |at: Duration| now < at + TICK;
-        let drain = if self.peer_backlog().lag_ms > 0 { UPLOAD } else { TICK };
-        let is_heard = self.received.is_some_and(|received| is_recent(received.last_at));
-        self.is_loaded(drain, now) && (is_heard || is_recent(self.sent_at))
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {
@@ -573,7 +555,6 @@ impl Link {
         }
         if !bytes.is_empty() {
             self.bytes_since_send = 0;
-            self.sent_at = now;
         }
         if bytes.len() >= BULK_BYTES {
             self.bulk_at = now;

@@ -4,7 +4,7 @@
 //! frozen peer costs milliseconds. Members without a connection are reached through a *witness*, a
 //! peer that asks them for this node, and are then called. A witness gets a `MOMENT` for the
 //! members of this machine, and when the wait needs another machine. Otherwise it gets a
-//! [`PROPAGATION`]. Beside an [upload](super::upload), a wait calls no member of another machine.
+//! [`PROPAGATION`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,8 +29,6 @@ use crate::receipts::{Receipts, stays};
 pub(super) struct SeekingPlan {
     /// Whether to ask only the peers that get this node's pushes anyway.
     keeps_to_routes: bool,
-    /// Whether an upload holds the waits back.
-    has_upload: bool,
     pub(super) wishes: BTreeMap<LinkId, Wish>,
     /// The members to connect to, and to stay connected to.
     pub(super) wanted: BTreeSet<Vec<u8>>,
@@ -42,8 +40,6 @@ struct ConfirmationNeed<'a> {
     age: Duration,
     count: usize,
     from: Origin<'a>,
-    /// Whether the confirmations wait for the upload.
-    is_held: bool,
 }
 
 /// The machines from which confirmations must come.
@@ -56,13 +52,8 @@ enum Origin<'a> {
 }
 
 impl SeekingPlan {
-    pub(super) const fn new(keeps_to_routes: bool, has_upload: bool) -> Self {
-        SeekingPlan {
-            keeps_to_routes,
-            has_upload,
-            wishes: BTreeMap::new(),
-            wanted: BTreeSet::new(),
-        }
+    pub(super) const fn new(keeps_to_routes: bool) -> Self {
+        SeekingPlan { keeps_to_routes, wishes: BTreeMap::new(), wanted: BTreeSet::new() }
     }
 
     /// Plans the requests for a wait that began `age` ago. Returns whether its goal is still unmet.
@@ -78,11 +69,6 @@ impl SeekingPlan {
         let has_push = |link: &Link| link.short.is_some_and(|it| layout.routes().is_target(it));
         let keeps_to_routes = self.keeps_to_routes;
         let links = links.filter(|link| !keeps_to_routes || has_push(link));
-        // A goal for a version of the own map needs none of the changes in an upload.
-        let is_held = self.has_upload
-            && goal.version.is_none()
-            && !cx.host.query(|host, receipts| has_remote_answer(goal, host, receipts))?;
-        let links = links.filter(|link| !is_held || link.ends.is_local() || has_push(link));
         let links = links.filter_map(|link| Some((link, link.member()?)));
         // Prefer peers already asked for this goal. Peers that owe an older answer come last.
         // So do those with a backlog, which a round would send again.
@@ -99,7 +85,7 @@ impl SeekingPlan {
                 (confirmations.missing_machines, Origin::Beyond(&confirmations.machines)),
             ];
             for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
-                let need = ConfirmationNeed { goal, age, count, from, is_held };
+                let need = ConfirmationNeed { goal, age, count, from };
                 let mut links = Vec::from_iter(links.clone());
                 links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
@@ -115,7 +101,7 @@ impl SeekingPlan {
         links: &[(&Link, &[u8])],
         need: &ConfirmationNeed<'_>,
     ) {
-        let ConfirmationNeed { goal, age, count, from, is_held } = *need;
+        let ConfirmationNeed { goal, age, count, from } = *need;
         let factor = 1 << (age.as_millis() / MOMENT.as_millis()).min(16);
         let width = count.saturating_mul(factor);
         let helps = |peer: &[u8]| match from {
@@ -166,21 +152,12 @@ impl SeekingPlan {
         let has_witness = links.iter().any(|(link, _)| link.short.is_some());
         let is_due = |id: &&[u8]| {
             let is_soon = from != Origin::Anywhere || is_sibling(id);
-            let is_old = age >= if is_soon { MOMENT } else { PROPAGATION };
-            (is_sibling(id) || !is_held) && (!has_witness || is_old)
+            !has_witness || age >= if is_soon { MOMENT } else { PROPAGATION }
         };
-        if age >= 2 * PROPAGATION && !is_held {
+        if age >= 2 * PROPAGATION {
             self.wanted.extend(unlinked.iter().filter_map(|id| roster.entrance_of(id)));
         }
         let peers = open.iter().filter(|(link, _)| link.is_outbound()).map(|(_, peer)| *peer);
         self.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
     }
-}
-
-/// Whether a member of another machine has answered for `goal`.
-fn has_remote_answer(goal: &Goal, host: &Host, receipts: &Receipts) -> bool {
-    let mut peers = receipts.iter().map(|(peer, _)| peer);
-    peers.any(|peer| {
-        receipts.other_machine(host, peer).is_some() && goal.verdict(host, receipts, peer).is_some()
-    })
 }
