@@ -305,6 +305,28 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
 }
 
 #[test]
+fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_relay() {
+    for is_frozen in [true, false] {
+        let mut cluster = Cluster::switched_off(4, 1, 1);
+        cluster.nodes[3].port = None;
+        cluster.nodes[3].place.zone = Some("office".into());
+        let mut cluster = cluster.settle_in_order(0..4);
+        if is_frozen {
+            cluster.pause(0, 60 * SECOND);
+        } else {
+            cluster.network.bottlenecks = vec![Bottleneck::new(50_000, 200 * MS); 2];
+            cluster.network.machines[0].zone = 1;
+        }
+        (0..300).for_each(|key| cluster.write_flag(3, &key.to_string(), 5_000));
+        cluster.perform_actions(3);
+        cluster.stop(3);
+        cluster.advance(SECOND);
+        assert!(cluster.has_flag(1, "299") || cluster.has_flag(2, "299"), "{is_frozen}");
+        assert_eq!(cluster.wait_closed(&[3]), [""; 0]);
+    }
+}
+
+#[test]
 fn a_node_that_was_paused_blames_no_link() {
     let mut run = Run::new(Life { centre: 1, ..BRANCH }, 1);
     run.write(0, 400);
