@@ -187,21 +187,33 @@ impl Receipts {
     #[cfg(feature = "node")]
     pub(crate) fn have_messages(&self, host: &Host) -> bool {
         let has_last = |receipt: &Receipt| receipt.holds.own.1 >= host.last_message();
-        !host.has_unacked_messages()
-            || self.peers.keys().filter_map(|it| self.get(host, it)).any(has_last)
+        !host.has_unacked_messages() || self.of_running(host).any(has_last)
     }
 
     /// Whether the host may be the last one with some shared write. This covers its own writes and
     /// those from peers that have gone, until a running peer holds them.
     #[cfg(feature = "node")]
     pub(crate) fn is_last_holder(&self, host: &Host) -> bool {
-        let gone = self.iter().filter(|(peer, _)| !stays(host, peer, u64::MAX));
+        let is_gone = |peer| !stays(host, peer, u64::MAX) || has_failed(host, peer);
+        let gone = self.iter().filter(|(peer, _)| is_gone(peer));
         let changes = gone.map(|(_, receipt)| receipt.brought).fold(self.orphaned, u64::max);
         let writes = host.unexpired_write_count();
-        let mut staying = self.iter().filter_map(|(peer, _)| self.get(host, peer));
+        let mut running = self.of_running(host);
         (changes > 0 || writes > 0)
-            && !staying.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)
+            && !running.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)
     }
+
+    /// The receipts of the peers that stay, and have not failed.
+    #[cfg(feature = "node")]
+    fn of_running<'a>(&'a self, host: &'a Host) -> impl Iterator<Item = &'a Receipt> {
+        let peers = self.peers.keys().filter(|peer| !has_failed(host, peer));
+        peers.filter_map(|peer| self.get(host, peer))
+    }
+}
+
+#[cfg(feature = "node")]
+fn has_failed(host: &Host, peer: &[u8]) -> bool {
+    host.participant(peer).is_some_and(|member| member.member_state() == MemberState::Failed)
 }
 
 fn machine_of<'a>(host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {

@@ -766,7 +766,8 @@ impl Engine {
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pushes.on_tick(routes);
         self.freshness.on_tick();
-        let ring = self.siblings.problem(&self.layout, cx);
+        // A node that has departed leaves the ring, which is no problem.
+        let ring = self.siblings.problem(&self.layout, cx).filter(|_| !self.closing.has_begun());
         self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
         let is_lagging = self.freshness.rounded_lag() > BACKLOG;

@@ -70,6 +70,31 @@ fn the_last_node_with_a_write_warns_if_a_member_is_silent() {
 }
 
 #[test]
+fn the_copy_of_a_killed_node_does_not_prevent_the_warning() {
+    for (killed, closing) in [(READER, WRITER), (WRITER, READER)] {
+        let mut cluster = machine(&[MEMBER, READER, WRITER]);
+        cluster.pause(MEMBER, 60 * SECOND);
+        cluster.set_flag(WRITER, "flag");
+        cluster.advance(5 * SECOND);
+        cluster.exit(killed);
+        cluster.advance(SECOND);
+        let text = loss(&mut cluster, closing).expect("a warning");
+        assert!(text.starts_with("no member that stays is known to have"), "{text}");
+    }
+}
+
+#[test]
+fn a_node_that_closes_slowly_does_not_miss_the_ring() {
+    let mut cluster = machine(&[MEMBER, READER, WRITER]);
+    cluster.pause(MEMBER, 60 * SECOND);
+    cluster.mailbox(WRITER).close(Some(9 * SECOND));
+    cluster.wake(WRITER);
+    cluster.advance(5 * SECOND);
+    let problems = cluster.mailbox(WRITER).status(|it| it.problems.list());
+    assert!(!problems.iter().any(|it| it.contains("shares no memory")), "{problems:?}");
+}
+
+#[test]
 fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
     // The frozen member has sent the key, or has confirmed it.
     for (writer, has_file) in [(MEMBER, false), (READER, false), (MEMBER, true)] {
