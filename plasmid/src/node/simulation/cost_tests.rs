@@ -305,6 +305,18 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
 }
 
 #[test]
+fn a_closing_writer_uses_all_its_time_while_its_uplink_is_busy() {
+    for centre in 2..=8 {
+        let life = Life { centre, has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
+        let mut run = Run::new(life, 1);
+        let writer = run.random_writer();
+        run.write(writer, 600);
+        let (time, warnings) = run.cluster.close_node(writer);
+        assert_eq!((time.as_secs(), warnings.len()), (10, 1), "{centre}");
+    }
+}
+
+#[test]
 fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_relay() {
     for is_frozen in [true, false] {
         let mut cluster = Cluster::switched_off(4, 1, 1);

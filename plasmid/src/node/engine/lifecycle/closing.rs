@@ -217,7 +217,8 @@ impl Wait {
     /// Waits for another [`HAND_OVER`] if a large state was in transit during the last one.
     fn extend_for_transfer(&mut self, cx: &Context) {
         let term_at = self.started_at + HAND_OVER * self.extensions;
-        if term_at + HAND_OVER <= cx.now && cx.links.iter().any(|it| it.bulk_at >= term_at) {
+        let is_over = term_at + HAND_OVER <= cx.now;
+        if is_over && cx.links.iter().any(|link| link.has_transferred_since(term_at)) {
             self.extensions = MAX_EXTENSIONS.min(self.extensions + 1);
         }
     }

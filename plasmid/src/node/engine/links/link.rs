@@ -153,7 +153,7 @@ pub(crate) struct Link {
     shown_at: Duration,
     pub(crate) received: Option<Received>,
     /// The last time at which a long message was under way.
-    pub(crate) bulk_at: Duration,
+    bulk_at: Duration,
     /// The last time at which this node has sent a long push.
     pub(crate) bulk_pushed_at: Option<Duration>,
     inflow: Inflow,
@@ -260,6 +260,13 @@ impl Link {
     /// Whether this node has more changes for the connection than it has sent.
     pub(crate) fn has_more(&self) -> bool {
         self.endpoint.pusher().is_some_and(Pusher::has_more)
+    }
+
+    /// Whether a large state was in transit after `time`. On a slow link, one message can keep the
+    /// socket full for seconds, while the peer shows that it is receiving.
+    pub(crate) fn has_transferred_since(&self, time: Duration) -> bool {
+        let is_heard = self.received.is_some_and(|received| received.last_at >= time);
+        self.bulk_at >= time || self.is_held(Hold::Socket) && is_heard
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {
