@@ -5,6 +5,7 @@
 //! the address with which it has begun, whatever the sources of its later packets are.
 
 use alloc::vec::Vec;
+use core::cmp::Reverse;
 
 use crate::channel::{Channel, ChannelSettings};
 use crate::error::Error;
@@ -235,8 +236,11 @@ impl Channels {
         }
         // On a full link, short messages go first, and long ones one after the other. So one peer
         // soon has a large value and passes it on, where all would otherwise wait for their copies.
+        // That is the peer with the largest part, whose channel is not the oldest after a pause.
+        let mut in_turn = Vec::from_iter(&mut self.connections);
+        in_turn.sort_by_key(|it| Reverse(it.transfer.peer_partial_len()));
         for is_short in [true, false] {
-            for Connection { path, channel, .. } in &mut self.connections {
+            for Connection { path, channel, .. } in &mut in_turn {
                 while (channel.unsent_len() < FIRST_MESSAGE_BYTES / 2 || !is_short)
                     && outlet.channel_wait_ms() == 0
                     && let Some(packet) = channel.next_data(now)

@@ -75,6 +75,8 @@ pub(super) struct Session {
     has_refused_peer: bool,
     /// Whether the peer's last message has brought a part of a large value.
     is_in_large_value: bool,
+    /// The most bytes that the peer has of an incomplete large value, by its last message.
+    peer_partial_len: u64,
     sent_bytes: usize,
     undecoded_cells: Option<usize>,
 }
@@ -87,6 +89,10 @@ impl Session {
     /// Whether this host has refused an update of the peer.
     pub(super) const fn has_refused(&self) -> bool {
         self.has_refused
+    }
+
+    pub(super) const fn peer_partial_len(&self) -> u64 {
+        self.peer_partial_len
     }
 
     /// The size of the peer's sketch, if that was too small and a larger one is worth a new try.
@@ -140,6 +146,8 @@ impl Session {
         let (mut answer, has_refused) =
             steps::take(around.host, around.members, &message, &terms, around.now);
 
+        let partials = message.fragments.into_iter().flatten();
+        self.peer_partial_len = partials.map(|line| line.len).max().unwrap_or(0);
         self.has_refused |= has_refused;
         self.has_refused_peer |= has_refused && answer.cx.has_skipped_peer;
         self.sent_bytes += answer.message.as_ref().map_or(0, Vec::len);

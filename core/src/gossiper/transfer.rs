@@ -109,6 +109,11 @@ impl Transfer {
         self.session.has_refused()
     }
 
+    /// The most bytes that the peer has of an incomplete large value.
+    pub(super) const fn peer_partial_len(&self) -> u64 {
+        self.session.peer_partial_len()
+    }
+
     /// Handles a packet of the channel. Returns an outcome if it has led to one.
     pub(super) fn receive(
         &mut self,

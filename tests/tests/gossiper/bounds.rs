@@ -264,28 +264,35 @@ fn a_member_with_a_slow_link_uploads_a_value_about_once() {
 
 search!(a_slow_member_uploads_and_loads_large_values_at_the_same_time, quick: 8, long: 100);
 fn a_slow_member_uploads_and_loads_large_values_at_the_same_time(runs: u64) {
-    seeds(runs, |seed| {
-        let rng = &mut Rng::with_seed(seed);
-        let net = &mut servers(seed, 0);
-        let line =
-            Line { speed: Some(2_000), queue_ms: 5_000, is_declared: true, ..Line::default() };
-        line.connect(net, SERVERS);
-        join(net, |it| line.declare(it));
-        net.run(30_000);
-        let start_ms = net.now_ms;
-        share(net, SERVERS, "log", &vec![7; 100_000]);
-        net.run(3_000);
-        for server in 0..3 {
-            share(net, server, "config", &vec![server as u8; 50_000]);
-            net.run(rng.u64(300..2_000));
-        }
-        net.log = Some(Vec::new());
-        net.until(300_000, has_shared("log")).expect("the upload");
-        let ms = net.now_ms - start_ms;
-        let log = net.log.take().expect("a log");
-        let bytes: usize = log.iter().filter(|it| it.to == SERVERS).map(|it| it.bytes.len()).sum();
-        // The link needs 50 s for the upload, and a third of it carries pings and rounds.
-        assert!(ms <= 130_000, "{ms} ms");
-        assert!(bytes <= 200_000, "{bytes} bytes for the member");
-    });
+    seeds(runs, upload_and_load);
+}
+
+/// With this seed, the pull that has most of the upload gives way to news, and then goes on.
+#[test]
+fn a_paused_pull_keeps_its_turn_at_a_slow_member() {
+    upload_and_load(225_347_677);
+}
+
+fn upload_and_load(seed: u64) {
+    let rng = &mut Rng::with_seed(seed);
+    let net = &mut servers(seed, 0);
+    let line = Line { speed: Some(2_000), queue_ms: 5_000, is_declared: true, ..Line::default() };
+    line.connect(net, SERVERS);
+    join(net, |it| line.declare(it));
+    net.run(30_000);
+    let start_ms = net.now_ms;
+    share(net, SERVERS, "log", &vec![7; 100_000]);
+    net.run(3_000);
+    for server in 0..3 {
+        share(net, server, "config", &vec![server as u8; 50_000]);
+        net.run(rng.u64(300..2_000));
+    }
+    net.log = Some(Vec::new());
+    net.until(300_000, has_shared("log")).expect("the upload");
+    let ms = net.now_ms - start_ms;
+    let log = net.log.take().expect("a log");
+    let bytes: usize = log.iter().filter(|it| it.to == SERVERS).map(|it| it.bytes.len()).sum();
+    // The link needs 50 s for the upload, and a third of it carries pings and rounds.
+    assert!(ms <= 130_000, "{ms} ms");
+    assert!(bytes <= 200_000, "{bytes} bytes for the member");
 }
