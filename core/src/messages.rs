@@ -122,6 +122,9 @@ impl Messages {
     }
 
     pub(crate) fn on_renamed(&mut self, data: &mut Data) {
+        if let Some(own) = data.state.copies.senders.own {
+            self.inbox.keep_position(&data.state, own.origin, self.kept_ms());
+        }
         self.poster.on_renamed(data, self.kept_ms());
     }
 

@@ -247,10 +247,14 @@ impl Inbox {
         let Some(sender) = view.copies.senders.others.get(&short).copied() else { return };
         Arc::make_mut(&mut view.copies.senders.others).remove(&short);
         let recent = self.recent.remove(&short);
-        let position = self.positions.of(sender.origin);
         let kept_ms = recent.map_or(KEPT_MS, |recent| recent.header.kept_ms);
-        position.until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
+        self.keep_position(view, sender.origin, kept_ms);
         self.tell_peers(view, id, sender, kept_ms);
+    }
+
+    /// Keeps the position of an origin whose map is gone here, because peers can still hold it.
+    pub(super) fn keep_position(&mut self, view: &View, origin: u64, kept_ms: u64) {
+        self.positions.of(origin).until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
     }
 
     fn tell_peers(&mut self, view: &mut View, id: &[u8], sender: MessageSender, kept_ms: u64) {

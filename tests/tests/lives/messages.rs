@@ -98,6 +98,20 @@ fn a_rename_before_readiness_repeats_no_message() {
     lives::settle(world, 0);
 }
 
+/// The rename replaces the origin from the snapshot. Peers still hold the former map with it.
+#[test]
+fn a_rename_after_a_restore_repeats_no_message() {
+    let world = &mut pair();
+    steps::snapshot(world, 0);
+    lives::restore(world, 0);
+    messages::open_reader(world, 0);
+    messages::broadcast(world, 0);
+    lives::settle(world, 0);
+    lives::rename(world, 0);
+    (0..5).for_each(|_| world.advance(1_000));
+    lives::settle(world, 0);
+}
+
 #[test]
 fn a_loss_after_a_gap_is_another_gap() {
     let world = &mut pair();
