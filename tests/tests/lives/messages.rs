@@ -101,14 +101,15 @@ fn a_rename_before_readiness_repeats_no_message() {
 /// The rename replaces the origin from the snapshot. Peers still hold the former map with it.
 #[test]
 fn a_rename_after_a_restore_repeats_no_message() {
-    let world = &mut pair();
+    let world = &mut cluster(Deliveries::default(), 3, |_| ());
+    messages::broadcast(world, 0);
     steps::snapshot(world, 0);
     lives::restore(world, 0);
-    messages::open_reader(world, 0);
     messages::broadcast(world, 0);
     lives::settle(world, 0);
     lives::rename(world, 0);
     (0..5).for_each(|_| world.advance(1_000));
+    steps::stream_round(world, 0);
     lives::settle(world, 0);
 }
 
