@@ -96,6 +96,7 @@ impl TotalsStore {
     ///
     /// A peer that compacts a pack of this process may lack its last adds. Perhaps no other host
     /// has them, and this process can end before its next upkeep. So it writes them again at once.
+    /// A process that has departed does so for any pack, which can be that of its predecessor.
     pub(super) fn undo_foreign_write(
         &mut self,
         data: &mut Data,
@@ -114,7 +115,8 @@ impl TotalsStore {
         let verdict = judge(data, key, pack, is_takeover);
         if verdict == PackVerdict::Safe {
             let is_own = key_slot == slot || self.used_slots.contains(&key_slot);
-            return if is_own { self.adopt_orphans_of(data, slot, &live) } else { Ok(()) };
+            let is_urgent = is_own || !data.own().is_running();
+            return if is_urgent { self.adopt_orphans_of(data, slot, &live) } else { Ok(()) };
         }
         // Include the other records that are in no pack: `left_out` may have been merged into them.
         let mut records = self.index.records.orphans();

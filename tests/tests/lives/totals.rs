@@ -358,6 +358,21 @@ fn an_add_survives_a_compaction_that_arrives_after_its_process_has_left() {
     }
 }
 
+/// The process has the only copy of a pack whose slot is not its own, as after a crash.
+#[test]
+fn an_add_of_another_slot_survives_a_compaction_after_its_holder_has_left() {
+    let world = &mut hosts(1);
+    lives::join(world, 0);
+    add_to(world, 1, "alice", DAY);
+    lives::meet(world, 0, 1);
+    steps::leave(world, 0);
+    delete_pack(world, 0, UPKEEP_END_MS);
+    lives::join(world, 0);
+    let last = world.machines.len() - 1;
+    lives::meet(world, 0, last);
+    assert_eq!(world[last].total(b"hits/", b"alice"), Ok(1));
+}
+
 #[test]
 fn a_process_does_not_fight_over_a_pack_with_a_peer_whose_clock_is_ahead() {
     let world = &mut hosts(2);
