@@ -236,7 +236,7 @@ impl Channels {
         }
         // On a full link, short messages go first, and long ones one after the other. So one peer
         // soon has a large value and passes it on, where all would otherwise wait for their copies.
-        // That is the peer with the largest part, whose channel is not the oldest after a pause.
+        // The peer that has most of a value goes first, even if a pause has given it a new channel.
         let mut in_turn = Vec::from_iter(&mut self.connections);
         in_turn.sort_by_key(|it| Reverse(it.transfer.peer_partial_len()));
         for is_short in [true, false] {

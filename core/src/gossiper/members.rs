@@ -40,7 +40,7 @@ pub(super) struct Members {
     neighbours: Neighbours,
     /// The members with neighbours that answer this host, or to which a chain leads from those.
     connected: BTreeSet<ShortId>,
-    /// The failed members of which a neighbour has just got a chain.
+    /// The failed members that may be in reach again, because a neighbour of theirs is back.
     approached: BTreeSet<ShortId>,
 }
 

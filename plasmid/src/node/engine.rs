@@ -767,7 +767,8 @@ impl Engine {
         self.pushes.on_tick(routes);
         self.freshness.on_tick();
         // A node that has departed leaves the ring, which is no problem.
-        let ring = self.siblings.problem(&self.layout, cx).filter(|_| !self.closing.has_begun());
+        let is_closing = self.closing.has_begun();
+        let ring = if is_closing { None } else { self.siblings.problem(&self.layout, cx) };
         self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
         self.identity.on_tick(cx)?;
         let is_lagging = self.freshness.rounded_lag() > BACKLOG;
