@@ -457,8 +457,9 @@ impl Gossiper {
     /// Whether to call the sender of a message for its updates, or for the proof of readiness.
     fn needs_pull(&self, arrival: &ReceivedMessage<'_>, answer: &Answer) -> bool {
         let is_loading = self.readiness.is_loading(self.now);
+        let has_pull = self.calls.is_pulling() || self.catch_up.is_pulling();
         arrival.has_more(answer, is_loading)
-            || is_loading && arrival.is_ready_members_round() && !self.is_pulling()
+            || is_loading && arrival.is_ready_members_round() && !has_pull
     }
 
     /// Whether a first round with a seed or a pull is under way.
@@ -727,7 +728,7 @@ impl Gossiper {
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = |time| self.members.have_arrived(host.view(), time);
-        let has_source = self.members.has_source() || self.detector.due(host).is_some();
+        let has_source = |time| self.members.has_source(time) || self.detector.due(host).is_some();
         self.readiness.update(has_searched, has_maps, has_source, self.now);
     }
 

@@ -37,6 +37,13 @@ impl Health {
     }
 }
 
+/// One run of a member's process, from its start to its end.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Life {
+    generation: u64,
+    pub(super) known_since: u64,
+}
+
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) short: ShortId,
@@ -44,6 +51,7 @@ pub(super) struct Member {
     pub(super) tag: Tag,
     pub(super) health: Health,
     pub(super) known_since: u64,
+    pub(super) life: Life,
     /// The generation and the newest version that its map was then known to have.
     pub(super) first_horizon: (u64, u64),
     /// The time of its last sign of life: an answer, also to a witness, or a new version.
@@ -66,6 +74,7 @@ impl Member {
             tag: tag_of(copy),
             health: Health::Alive,
             known_since,
+            life: Life { generation: copy.generation, known_since },
             first_horizon: (copy.generation, copy.horizon),
             heard_at: None,
             spared_until: 0,
@@ -98,6 +107,9 @@ impl Member {
 
     /// Takes a new version of the member's map, which has `card`.
     pub(super) fn on_version(&mut self, card: Card, copy: &Replica, now: u64) {
+        if self.life.generation != copy.generation {
+            self.life = Life { generation: copy.generation, known_since: now };
+        }
         // The host marks a new generation as alive, like a new member.
         let has_failed = copy.extras.member_state == MemberState::Failed;
         let has_returned = !self.health.is_live() && !has_failed;

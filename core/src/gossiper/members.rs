@@ -224,10 +224,11 @@ impl Members {
         self.live.partition_point(|other| *other < self.own)
     }
 
-    /// Whether some live member has answered, or was known at the start, as from a file. Any other
-    /// may have died at once, and a crash loop could bring such members for ever.
-    pub(super) fn has_source(&self) -> bool {
-        self.all().any(|it| it.health.is_live() && (it.is_direct() || it.known_since == 0))
+    /// Whether some live member was known at the start, as from a file, or has answered and has not
+    /// restarted since `time`. A crash loop could bring other members for ever.
+    pub(super) fn has_source(&self, time: u64) -> bool {
+        let is_steady = |it: &Member| it.is_direct() && it.life.known_since <= time;
+        self.all().any(|it| it.health.is_live() && (it.known_since == 0 || is_steady(it)))
     }
 
     /// Whether the host has all that each live member had written when the host learned of it. A

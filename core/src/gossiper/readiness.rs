@@ -132,12 +132,12 @@ impl Readiness {
     /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have
     /// given their result. `has_maps` is whether the maps have arrived of the members that were
     /// known at some time, which a peer that is behind cannot show. `has_source` is whether there
-    /// is a member to catch up with.
+    /// is a member to catch up with that already ran at some time.
     pub(super) fn update(
         &mut self,
         has_searched: bool,
         has_maps: impl Fn(u64) -> bool,
-        has_source: bool,
+        has_source: impl Fn(u64) -> bool,
         now: u64,
     ) {
         if self.left == 0 {
@@ -145,13 +145,15 @@ impl Readiness {
         }
         // `has_maps` visits all members, so it is asked last.
         let has_caught_up = || self.compared_at.is_some_and(&has_maps);
+        // Without any peer, the host would be ready at this time. So it needs no later source.
+        let alone_at = self.unsure_at + QUIET_INTERVALS * self.pace.interval_ms;
         if now < self.ready_peer_until {
             self.stage = if has_caught_up() { StartStage::Ready } else { StartStage::Loading };
             self.unsure_at = now;
         } else if !has_searched {
             self.stage = StartStage::Starting;
             self.unsure_at = now;
-        } else if self.founds_at() <= now && (!has_source || has_caught_up()) {
+        } else if self.founds_at() <= now && (!has_source(alone_at) || has_caught_up()) {
             self.stage = StartStage::Ready;
         } else {
             self.stage = StartStage::Searched;

@@ -87,30 +87,73 @@ fn no_crash_loop_extends_the_start_of_a_cluster(runs: u64) {
         let mut seeds = vec![name(0), name(rng.usize(..=healthy))];
         seeds.extend(rng.bool().then(|| name(NOBODY)));
         (0..=healthy).for_each(|_| join(net, |it| it.seeds.clone_from(&seeds)));
-        let life_ms = rng.u64(30..6_000);
-        let pause_ms = rng.u64(..4_000);
-        let has_new_ids = rng.bool();
-        let start_ms = net.now_ms;
-        let mut end_ms = start_ms + READY_MS;
-        for start in 1.. {
-            net.run(life_ms.min(end_ms - net.now_ms));
-            net.stop(healthy);
-            // A ready member may have keys that the others lack, so they wait a failure timeout.
-            if net.processes[healthy].is_ready() {
-                end_ms = start_ms + READY_MS + 10_000;
-            }
-            net.run(pause_ms.min(end_ms - net.now_ms));
-            if net.now_ms == end_ms {
-                break;
-            }
-            let mut options = options(healthy);
-            options.seeds.clone_from(&seeds);
-            let id = if has_new_ids { healthy + start } else { healthy };
-            net.processes[healthy] = Member::new(id, net.now_ms, Config::default(), options);
-            net.pump(healthy);
-        }
-        assert!(net.processes[..healthy].iter().all(Member::is_ready));
+        // A short life can end at any step of the first exchange.
+        let max_life_ms = [100, 6_000][rng.usize(..2)];
+        let crashes = CrashLoop {
+            life_ms: rng.u64(10..max_life_ms),
+            pause_ms: rng.u64(..4_000),
+            has_new_ids: rng.bool(),
+        };
+        assert!(start_beside(net, &crashes, &seeds), "{crashes:?}");
     });
+}
+
+#[test]
+fn a_peer_that_lives_for_a_ping_but_for_no_round_delays_no_start() {
+    for pause_ms in [500, 1_035, 3_061] {
+        for life_ms in 20..45 {
+            let net = &mut Cluster::new(1);
+            let seeds = [name(0), name(NOBODY)];
+            (0..2).for_each(|_| join(net, |it| it.seeds = seeds.to_vec()));
+            let crashes = CrashLoop { life_ms, pause_ms, has_new_ids: false };
+            assert!(start_beside(net, &crashes, &seeds), "{crashes:?}");
+        }
+    }
+}
+
+/// The second host starts few rounds of its own, and no round brings it any news.
+#[test]
+fn a_silent_seed_delays_no_pull_from_a_member_that_has_become_ready() {
+    let net = &mut Cluster::new(1);
+    join(net, |_| {});
+    join(net, |it| {
+        it.seeds = vec![name(0), name(NOBODY)];
+        it.interval = Duration::from_secs(60);
+    });
+    net.run(10_000);
+    assert!(net.processes.iter().all(Member::is_ready));
+}
+
+#[derive(Debug)]
+struct CrashLoop {
+    life_ms: u64,
+    pause_ms: u64,
+    has_new_ids: bool,
+}
+
+/// Runs the last member in a crash loop. Returns whether all others become ready in time.
+fn start_beside(net: &mut Cluster, crashes: &CrashLoop, seeds: &[Vec<u8>]) -> bool {
+    let last = net.processes.len() - 1;
+    let start_ms = net.now_ms;
+    let mut end_ms = start_ms + READY_MS;
+    for start in 1.. {
+        net.run(crashes.life_ms.min(end_ms - net.now_ms));
+        net.stop(last);
+        // A ready member may have keys that the others lack, so they wait a failure timeout.
+        if net.processes[last].is_ready() {
+            end_ms = start_ms + READY_MS + 10_000;
+        }
+        net.run(crashes.pause_ms.min(end_ms - net.now_ms));
+        if net.now_ms == end_ms {
+            break;
+        }
+        let mut options = options(last);
+        options.seeds = seeds.to_vec();
+        let id = if crashes.has_new_ids { last + start } else { last };
+        net.processes[last] = Member::new(id, net.now_ms, Config::default(), options);
+        net.pump(last);
+    }
+    net.processes[..last].iter().all(Member::is_ready)
 }
 
 #[test]
