@@ -45,11 +45,8 @@ enum ClosingState {
     Storing,
     /// The node waits for up to [`GRACE`], so that its messages spread while it is still a member.
     Delivering(Wait),
-    /// The node announces its departure, and stores its last changes unless it has done so. A
-    /// sender keeps the `extensions` of its first wait.
-    Departing {
-        extensions: u32,
-    },
+    /// The node announces its departure, and stores its last changes unless it has done so.
+    Departing,
     /// The node waits until peers have its state, which includes the departure.
     HandingOver(Wait),
     Over,
@@ -98,7 +95,7 @@ impl Closing {
             if is_sender {
                 cx.host.lock().write(plasmid_core::Host::end_messages)?;
             }
-            self.state = if is_sender { ClosingState::Storing } else { depart(0, cx) };
+            self.state = if is_sender { ClosingState::Storing } else { depart(cx) };
             cx.ask(Command::Store);
         }
         self.next_at = Some(Duration::ZERO);
@@ -115,10 +112,10 @@ impl Closing {
         match self.state {
             ClosingState::Running | ClosingState::Over => {}
             // Peers cannot get the last changes before they are stored.
-            ClosingState::Storing | ClosingState::Departing { .. }
+            ClosingState::Storing | ClosingState::Departing
                 if cx.storage.result(self.store).is_none() => {}
             ClosingState::Storing => self.enter(
-                ClosingState::Delivering(Wait::begin(Quorum::default().all_peers(), 0, cx)?),
+                ClosingState::Delivering(Wait::begin(Quorum::default().all_peers(), cx)?),
                 cx,
             ),
             ClosingState::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
@@ -127,14 +124,13 @@ impl Closing {
                     if wait.seen.confirmations()?.is_met() {
                         cx.host.lock().write(plasmid_core::Host::note_messages_delivered)?;
                     }
-                    let departing = depart(wait.extensions, cx);
+                    let departing = depart(cx);
                     self.enter(departing, cx);
                 }
             },
-            ClosingState::Departing { extensions } => self.enter(
-                ClosingState::HandingOver(Wait::begin(Quorum::default(), extensions, cx)?),
-                cx,
-            ),
+            ClosingState::Departing => {
+                self.enter(ClosingState::HandingOver(Wait::begin(Quorum::default(), cx)?), cx)
+            }
             ClosingState::HandingOver(ref mut wait) => match wait.poll(self.timeout, view, cx)? {
                 Continue(at) => self.next_at = Some(at),
                 Break(outlook) => {
@@ -157,9 +153,9 @@ impl Closing {
     }
 }
 
-fn depart(extensions: u32, cx: &mut Context) -> ClosingState {
+fn depart(cx: &mut Context) -> ClosingState {
     cx.ask(Command::Depart);
-    ClosingState::Departing { extensions }
+    ClosingState::Departing
 }
 
 /// A wait for receipts.
@@ -172,8 +168,8 @@ struct Wait {
 }
 
 impl Wait {
-    fn begin(quorum: Quorum, extensions: u32, cx: &Context) -> Result<Self, Error> {
-        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, extensions })
+    fn begin(quorum: Quorum, cx: &Context) -> Result<Self, Error> {
+        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, extensions: 0 })
     }
 
     /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
