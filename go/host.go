@@ -86,10 +86,10 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 
 // Close makes the host read-only, saves and releases its file, and ends all waiting calls.
 //
-// A node first hands its state to three other nodes. This takes at most two seconds, or ten if a
-// large state delays shared writes. A node with [Options.Path] remains a member, and can restart
-// from its file. Any other node leaves the cluster, and its keys disappear. A write that races
-// with Close is handed over, or it fails with [ErrClosed] or [ErrLeft].
+// A node first hands its state to three other nodes. This takes at most two seconds, or up to
+// five minutes if a large state delays shared writes. A node with [Options.Path] remains a member,
+// and can restart from its file. Any other node leaves the cluster, and its keys disappear. A write
+// that races with Close is handed over, or it fails with [ErrClosed] or [ErrLeft].
 //
 // The host is closed even after an error. Further calls wait for the first one, and return nil.
 func (h *Host) Close() error {

@@ -2494,9 +2494,9 @@ class Node {
   }
 
   /// Shut down the node. It first sends its state to three other nodes, or to all if there are
-  /// fewer. This takes at most two seconds, or ten if a large state delays shared writes. A node
-  /// without a file leaves the cluster, and its keys disappear. The destructor also closes the
-  /// node, but ignores errors.
+  /// fewer. This takes at most two seconds, or up to five minutes if a large state delays shared
+  /// writes. A node without a file leaves the cluster, and its keys disappear. The destructor also
+  /// closes the node, but ignores errors.
   ///
   /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
   void close() { check(plasmid_node_close(handle())); }

@@ -210,8 +210,8 @@ class Node extends Host {
 
   /**
    * Close the node. It first sends its state to three peers, or to all if there are fewer. This
-   * takes at most two seconds, or ten if a large state delays shared writes. A node without a
-   * `path` also leaves the cluster.
+   * takes at most two seconds, or up to five minutes if a large state delays shared writes. A node
+   * without a `path` also leaves the cluster.
    * @returns {Promise<void>}
    */
   async close() {

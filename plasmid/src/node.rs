@@ -215,8 +215,9 @@ impl Node {
     /// Closes the node. It first waits until three other hosts have received its state, or all of
     /// them if there are fewer. Meanwhile, writes fail with [`Error::Closed`].
     ///
-    /// If shared writes could be lost, it waits up to two seconds, or ten while a large state
-    /// delays them. It then logs a warning. Otherwise it waits at most a quarter of a second.
+    /// If shared writes could be lost, it waits up to two seconds, or up to five minutes while a
+    /// large state delays them. It then logs a warning. Otherwise it waits at most a quarter of a
+    /// second.
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.

@@ -269,8 +269,9 @@ impl Node {
     }
 
     /// Close the node, as the end of its `with` block does. The node first sends its state to three
-    /// other nodes, or to all if there are fewer. This takes at most two seconds, or ten if a large
-    /// state delays shared writes. A closed node is read-only. A second call does nothing.
+    /// other nodes, or to all if there are fewer. This takes at most two seconds, or up to five
+    /// minutes if a large state delays shared writes. A closed node is read-only. A second call
+    /// does nothing.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.get().host.close(py)
     }

@@ -207,6 +207,13 @@ pub(super) const GRACE: Duration = scale(PROMPT, 5, 4);
 /// The wait of a closing node that may lose a write.
 pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 
+/// The longest such wait while a large state is in transit.
+pub(super) const LONG_HAND_OVER: Duration = scale(HAND_OVER, 5, 1);
+
+/// The longest such wait if the node would have to warn of a loss. It cannot tell a slow uplink from
+/// a slow peer, so each peer that it asks may take a copy of its backlog.
+pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
+
 /// Tests which times are due, and remembers the earliest future one as the next wakeup.
 pub(super) struct Deadline {
     now: Duration,

@@ -304,16 +304,65 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
     });
 }
 
+/// An office with a zone of its own writes behind an uplink of 800 kbit/s.
+const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
+
 #[test]
-fn a_closing_writer_uses_all_its_time_while_its_uplink_is_busy() {
-    for centre in 2..=8 {
-        let life = Life { centre, has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
-        let mut run = Run::new(life, 1);
+fn nodes_that_close_beside_their_backlog_deliver_it_or_use_all_their_time() {
+    with_seeds(8, |seed| {
+        let life = Life { is_upload: true, kind: Kind::Shared, ..Life::random(seed) };
+        let mut run = Run::new(life, seed);
         let writer = run.random_writer();
-        run.write(writer, 600);
-        let (time, warnings) = run.cluster.close_node(writer);
-        assert_eq!((time.as_secs(), warnings.len()), (10, 1), "{centre}");
+        run.write(writer, life.values_in(life.burst) as usize);
+        run.cluster.advance_randomly(0..1_000, MS);
+
+        let closing = if run.cluster.rng.bool() { vec![writer] } else { run.writers.clone() };
+        closing.iter().for_each(|at| run.cluster.stop(*at));
+        let are_gone = |cluster: &Cluster| closing.iter().all(|at| cluster.host(*at).is_none());
+        let is_early = run.cluster.run_until(299 * SECOND, are_gone);
+        let warnings = run.cluster.wait_closed(&closing);
+        if !is_early && !warnings.is_empty() {
+            return;
+        }
+        for key in 1..=run.written {
+            let has_key = |cluster: &Cluster| cluster.has_flag(0, &key.to_string());
+            assert!(run.cluster.run_until(600 * SECOND, has_key), "{key} {warnings:?} {life:?}");
+        }
+    });
+}
+
+#[test]
+fn a_closing_writer_waits_until_its_slow_uplink_has_carried_its_last_byte() {
+    for centre in 1..=5 {
+        let mut run = Run::new(Life { centre, rate: 40_000, ..UPLINK }, 1);
+        run.write(centre, 80);
+        let (time, warnings) = run.cluster.close_node(centre);
+        assert!(time > 10 * SECOND && warnings.is_empty(), "{centre} {time:?} {warnings:?}");
+        assert!((0..centre).any(|at| run.cluster.has_flag(at, "80")), "{centre}");
     }
+}
+
+#[test]
+fn a_close_ends_after_ten_seconds_if_another_node_stays_and_has_the_backlog() {
+    let mut run = Run::new(Life { centre: 1, per_machine: 2, ..UPLINK }, 1);
+    let writer = run.random_writer();
+    run.write(writer, 600);
+    let (time, warnings) = run.cluster.close_node(writer);
+    assert_eq!((time.as_secs(), warnings.len()), (10, 0));
+}
+
+#[test]
+fn a_close_that_outlasts_ten_seconds_says_why_and_ends_after_five_minutes() {
+    let mut run = Run::new(Life { centre: 1, rate: 20_000, ..UPLINK }, 1);
+    run.write(1, 1_500);
+    let start = run.cluster.now;
+    run.cluster.stop(1);
+    run.cluster.advance(11 * SECOND);
+    let events = format!("{:?}", run.cluster.mailbox(1).wait_events(0, Duration::ZERO));
+    assert!(events.contains("the close goes on") && events.contains("1500 shared"), "{events}");
+    run.cluster.advance(280 * SECOND);
+    let (time, warnings) = run.cluster.ending(1, start);
+    assert_eq!((time.as_secs(), warnings.len()), (300, 1));
 }
 
 #[test]

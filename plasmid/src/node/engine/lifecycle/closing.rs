@@ -18,7 +18,9 @@
 //! | was told a time by `leave` | that time |
 //! | has nothing to lose, and has sent its departure | [`GRACE`] |
 //! | ends together with all its peers, and still compares its state with one | [`GRACE`] |
-//! | may lose something | [`HAND_OVER`], up to five times while a large state is in transit |
+//! | may lose something | [`HAND_OVER`] |
+//! | may lose something, and a large state is in transit | [`LONG_HAND_OVER`] |
+//! | would warn of a loss, and a large state is in transit | [`MAX_HAND_OVER`] |
 
 pub(crate) mod outlook;
 
@@ -30,12 +32,11 @@ use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::closing::outlook::{ClosingView, Outlook, PeerOutlook, Stake};
-use crate::node::engine::times::{GRACE, HAND_OVER};
+use crate::node::engine::links::link::Link;
+use crate::node::engine::times::{GRACE, HAND_OVER, LONG_HAND_OVER, MAX_HAND_OVER};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::Quorum;
 use crate::wait::seen::WaitSeen;
-
-const MAX_EXTENSIONS: u32 = 4;
 
 #[derive(Debug, Default)]
 enum ClosingState {
@@ -109,6 +110,9 @@ impl Closing {
         cx: &mut Context,
     ) -> Result<Option<Ending>, Error> {
         self.next_at = None;
+        let storage = cx.storage;
+        let is_saved =
+            storage.has_file() || storage.has_disk() && storage.result(self.store) == Some(true);
         match self.state {
             ClosingState::Running | ClosingState::Over => {}
             // Peers cannot get the last changes before they are stored.
@@ -118,25 +122,29 @@ impl Closing {
                 ClosingState::Delivering(Wait::begin(Quorum::default().all_peers(), cx)?),
                 cx,
             ),
-            ClosingState::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
-                Continue(at) => self.next_at = Some(at),
-                Break(_) => {
-                    if wait.seen.confirmations()?.is_met() {
-                        cx.host.lock().write(plasmid_core::Host::note_messages_delivered)?;
+            ClosingState::Delivering(ref mut wait) => {
+                match wait.poll(Some(GRACE), is_saved, view, cx)? {
+                    Continue(at) => self.next_at = Some(at),
+                    Break(_) => {
+                        if wait.seen.confirmations()?.is_met() {
+                            cx.host.lock().write(plasmid_core::Host::note_messages_delivered)?;
+                        }
+                        let departing = depart(cx);
+                        self.enter(departing, cx);
                     }
-                    let departing = depart(cx);
-                    self.enter(departing, cx);
                 }
-            },
+            }
             ClosingState::Departing => {
                 self.enter(ClosingState::HandingOver(Wait::begin(Quorum::default(), cx)?), cx)
             }
-            ClosingState::HandingOver(ref mut wait) => match wait.poll(self.timeout, view, cx)? {
-                Continue(at) => self.next_at = Some(at),
-                Break(outlook) => {
-                    return outlook.ending(&wait.seen, self.store, view, cx).map(Some);
+            ClosingState::HandingOver(ref mut wait) => {
+                match wait.poll(self.timeout, is_saved, view, cx)? {
+                    Continue(at) => self.next_at = Some(at),
+                    Break(outlook) => {
+                        return outlook.ending(&wait.seen, view, cx).map(Some);
+                    }
                 }
-            },
+            }
         }
         Ok(None)
     }
@@ -163,23 +171,24 @@ fn depart(cx: &mut Context) -> ClosingState {
 struct Wait {
     seen: WaitSeen,
     started_at: Duration,
-    /// The number of further times that the node waits for [`HAND_OVER`].
-    extensions: u32,
+    /// The time that the node waits if it may lose something. It grows in steps of [`HAND_OVER`].
+    patience: Duration,
 }
 
 impl Wait {
     fn begin(quorum: Quorum, cx: &Context) -> Result<Self, Error> {
-        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, extensions: 0 })
+        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, patience: HAND_OVER })
     }
 
     /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
     fn poll(
         &mut self,
         timeout: Option<Duration>,
+        is_saved: bool,
         view: ClosingView<'_>,
         cx: &mut Context,
     ) -> Result<ControlFlow<Outlook, Duration>, Error> {
-        let outlook = Outlook::new(&self.seen, view, cx)?;
+        let outlook = Outlook::new(&self.seen, is_saved, view, cx)?;
         if outlook.is_outdated() {
             self.seen = ask_peers(cx.host, &self.seen.goal().quorum)?;
             return Ok(Continue(cx.now));
@@ -188,12 +197,12 @@ impl Wait {
             // `seen` asks only peers that stay, so compare states with the leaving ones here.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
-        if outlook.stake >= Stake::Copies {
-            self.extend_for_transfer(cx);
+        if timeout.is_none() && outlook.stake >= Stake::Copies && self.is_cut_short(view, cx) {
+            self.extend(&outlook.losses(view, cx)?, cx);
         }
         let patience = timeout.unwrap_or(match outlook.stake {
             Stake::Nothing => GRACE,
-            _ => HAND_OVER * (1 + self.extensions),
+            _ => self.patience,
         });
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
@@ -210,13 +219,34 @@ impl Wait {
         Ok(if cx.now < deadline { Continue(deadline) } else { Break(outlook) })
     }
 
-    /// Waits for another [`HAND_OVER`] if a large state was in transit during the last one.
-    fn extend_for_transfer(&mut self, cx: &Context) {
-        let term_at = self.started_at + HAND_OVER * self.extensions;
-        let is_over = term_at + HAND_OVER <= cx.now;
-        if is_over && cx.links.iter().any(|link| link.has_transferred_since(term_at)) {
-            self.extensions = MAX_EXTENSIONS.min(self.extensions + 1);
+    /// Whether the time is over, although a large state was in transit a moment ago.
+    fn is_cut_short(&self, view: ClosingView<'_>, cx: &Context) -> bool {
+        let ends_at = self.started_at + self.patience;
+        // A full link can starve a connection for seconds, so a long wait allows a longer pause.
+        let since = ends_at - HAND_OVER.max(self.patience / 5);
+        // The end of a transfer can wait in the kernel, and a question behind it. Its peer then
+        // shows that it is receiving, but does not answer.
+        let is_draining = |it: &Link| view.receipts.is_asking(it.id) && it.is_heard_since(since);
+        ends_at <= cx.now
+            && cx.links.iter().any(|link| link.has_transferred_since(since) || is_draining(link))
+    }
+
+    /// Waits for another [`HAND_OVER`], up to a limit. An end now would cause the `losses`.
+    fn extend(&mut self, losses: &[String], cx: &mut Context) {
+        let limit = if losses.is_empty() { LONG_HAND_OVER } else { MAX_HAND_OVER };
+        if self.patience >= limit {
+            return;
         }
+        if self.patience == LONG_HAND_OVER {
+            // A supervisor may kill the process before the final warning.
+            let text = format!(
+                "the close goes on while data is in transit, for up to {} s, because {}",
+                MAX_HAND_OVER.as_secs(),
+                losses.join(", and ")
+            );
+            cx.ask(Command::Log(text.into()));
+        }
+        self.patience += HAND_OVER;
     }
 }
 

@@ -265,8 +265,11 @@ impl Link {
     /// Whether a large state was in transit after `time`. On a slow link, one message can keep the
     /// socket full for seconds, while the peer shows that it is receiving.
     pub(crate) fn has_transferred_since(&self, time: Duration) -> bool {
-        let is_heard = self.received.is_some_and(|received| received.last_at >= time);
-        self.bulk_at >= time || self.is_held(Hold::Socket) && is_heard
+        self.bulk_at >= time || self.is_held(Hold::Socket) && self.is_heard_since(time)
+    }
+
+    pub(crate) fn is_heard_since(&self, time: Duration) -> bool {
+        self.received.is_some_and(|received| received.last_at >= time)
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {

@@ -52,6 +52,8 @@ pub(super) struct Outlook {
     pub(super) stake: Stake,
     is_confirmed: bool,
     is_last_holder: bool,
+    /// Whether the node's last changes are on its disk.
+    is_saved: bool,
     objections: Vec<String>,
     /// The number of this node's shared writes that no other one is known to have received.
     unreceived: u64,
@@ -60,7 +62,12 @@ pub(super) struct Outlook {
 }
 
 impl Outlook {
-    pub(super) fn new(seen: &WaitSeen, view: ClosingView<'_>, cx: &Context) -> Result<Self, Error> {
+    pub(super) fn new(
+        seen: &WaitSeen,
+        is_saved: bool,
+        view: ClosingView<'_>,
+        cx: &Context,
+    ) -> Result<Self, Error> {
         let Answers { confirmed, missing_machines, objections, unanswered, .. } = seen.answers()?;
         // Require at least one peer: `needed` is 0 if the last member waits for all others.
         let is_confirmed = confirmed >= seen.confirmations()?.needed.max(1);
@@ -95,7 +102,16 @@ impl Outlook {
         } else {
             Stake::Nothing
         };
-        Ok(Outlook { peers, stake, is_confirmed, is_last_holder, objections, unreceived, survivor })
+        Ok(Outlook {
+            peers,
+            stake,
+            is_confirmed,
+            is_last_holder,
+            is_saved,
+            objections,
+            unreceived,
+            survivor,
+        })
     }
 
     /// Whether the peers must confirm again, because a later write has arrived that only this node
@@ -109,20 +125,27 @@ impl Outlook {
         !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
     }
 
-    /// Builds the final warnings. `store` numbers the storage request for the last changes.
+    /// Builds the final warnings.
     pub(super) fn ending(
-        self,
+        &self,
         seen: &WaitSeen,
-        store: u64,
         view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let storage = cx.storage;
+        let losses = self.losses(view, cx)?;
+        let warnings = losses.iter().map(|loss| format!("the node closes, but {loss}")).collect();
+        let unconfirmed =
+            if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
+        Ok(Ending { warnings, unconfirmed })
+    }
+
+    /// Describes what may be lost if the node ends now.
+    pub(super) fn losses(&self, view: ClosingView<'_>, cx: &Context) -> Result<Vec<String>, Error> {
         let has_survivor = self.survivor.is_some();
         // Writes that are on disk are not at risk, unless peers refuse them.
         let loss = if !self.is_confirmed && !self.objections.is_empty() {
             Some(self.objections.join("; "))
-        } else if storage.has_file() || storage.has_disk() && storage.result(store) == Some(true) {
+        } else if self.is_saved {
             None
         } else if self.unreceived > 0 {
             let what = match self.unreceived {
@@ -133,7 +156,7 @@ impl Outlook {
             Some(format!("no other node is known to have received {what}: {reason}"))
         } else if self.is_last_holder && cx.host.read(plasmid_core::Host::has_unexpired_writes)? {
             let text = "no member that stays is known to have the latest shared writes";
-            self.survivor.map(|member| format!("{text}: {member} does not answer"))
+            self.survivor.as_ref().map(|member| format!("{text}: {member} does not answer"))
         } else {
             None
         };
@@ -145,10 +168,7 @@ impl Outlook {
             let text = "no other node is known to have received its last messages";
             losses.push(format!("{text}: {}", view.status.explain()));
         }
-        let warnings = losses.iter().map(|loss| format!("the node closes, but {loss}")).collect();
-        let unconfirmed =
-            if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
-        Ok(Ending { warnings, unconfirmed })
+        Ok(losses)
     }
 }
 
