@@ -210,8 +210,8 @@ pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 /// The longest such wait while a large state is in transit.
 pub(super) const LONG_HAND_OVER: Duration = scale(HAND_OVER, 5, 1);
 
-/// The longest such wait if the node would have to warn of a loss. It cannot tell a slow uplink from
-/// a slow peer, so each peer that it asks may take a copy of its backlog.
+/// The longest such wait if the node would have to warn of a loss. It cannot tell a slow uplink
+/// from a slow peer, so each peer that it asks may take a copy of its backlog.
 pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
 
 /// Tests which times are due, and remembers the earliest future one as the next wakeup.
