@@ -470,7 +470,7 @@ impl Engine {
                 self.liveness.on_closed(&link, reason, cx);
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
-                self.repairs.on_closed(&link, reason, cx.now);
+                self.repairs.on_closed(&link, reason, &self.layout, cx);
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
                 self.problems.on_closed(&link, reason, cx);

@@ -255,7 +255,7 @@ impl Health {
 /// The round tells the peer if it is suspected of having failed. The ping gets through where large
 /// packets do not. It is enough beside a backlog, which the round would send again.
 pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
-    if link.short.is_none() || !link.has_backlog() {
+    if link.short.is_none() || !link.has_queue() {
         out.push_back(Command::Round(link.id, Urgency::Now));
     }
     if link.short.is_some() {

@@ -12,14 +12,16 @@
 //! | follows a light one | medium | after `REPAIR_DELAY`, once per `REPAIR_INTERVAL` |
 //! | follows a medium one | full | after `REPAIR_DELAY` |
 //! | has waited for a backlog | full | after `MAX_REPAIR_DELAY` |
-//! | follows the loss of a connection | full | after `REPAIR_DELAY`, even beside a backlog |
+//! | follows the loss of a connection with pushes | full | after `REPAIR_DELAY`, even beside a backlog |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plasmid_core::internal::Weight;
 
+use crate::node::engine::context::Context;
 use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
 use crate::node::engine::links::Links;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::times::{MAX_REPAIR_DELAY, REPAIR_DELAY, REPAIR_INTERVAL};
@@ -55,11 +57,19 @@ impl Repairs {
         }
     }
 
-    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, now: Duration) {
+    pub(super) fn on_closed(
+        &mut self,
+        link: &Link,
+        reason: CloseReason,
+        layout: &Layout,
+        cx: &Context,
+    ) {
         self.pending.remove(&link.id);
         let is_broken = matches!(reason, CloseReason::Disconnected | CloseReason::TimedOut);
-        if is_broken && link.tag().is_some() && link.short.is_some() {
-            self.forced_at.get_or_insert(now + REPAIR_DELAY);
+        // The routes avoid a late connection, but may have used it before.
+        let has_pushes = link.short.is_some_and(|it| layout.uses(it) || cx.health.is_late(link.id));
+        if is_broken && has_pushes && link.tag().is_some() {
+            self.forced_at.get_or_insert(cx.now + REPAIR_DELAY);
         }
     }
 

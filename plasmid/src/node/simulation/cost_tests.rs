@@ -304,6 +304,22 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
     });
 }
 
+/// The office sees the job's connections close before it can read the news of its departure.
+#[test]
+fn a_job_that_ends_after_its_burst_does_not_make_a_zone_fetch_it_again() {
+    for job in 1..6 {
+        let mut run = Run::new(Life { centre: 6, has_zones: true, load: 0.0, ..BRANCH }, 1);
+        let before = run.carried();
+        run.write(job, 800);
+        run.cluster.advance(300 * MS);
+        run.cluster.close_node(job);
+        run.cluster.advance(30 * SECOND);
+        assert!((1..=800).all(|key| run.cluster.has_flag(6, &key.to_string())), "{job}");
+        // A new connection can replace one of the job's. Its first round takes a part of a copy.
+        assert!(run.carried() - before < 7_000_000, "{job}: {}", run.carried() - before);
+    }
+}
+
 /// An office with a zone of its own writes behind an uplink of 800 kbit/s.
 const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
 

@@ -247,6 +247,11 @@ impl Link {
         self.has_more() || self.highest_lag() > BACKLOG
     }
 
+    /// Like [`has_backlog`](Link::has_backlog), but also in the first second of a backlog.
+    pub(crate) fn has_queue(&self) -> bool {
+        self.has_more() || !self.highest_lag().is_zero()
+    }
+
     /// The time for which changes have been on their way to this node, or to the peer.
     pub(crate) fn highest_lag(&self) -> Duration {
         Duration::from_millis(self.endpoint.pusher().map_or(0, Pusher::highest_lag_ms))
