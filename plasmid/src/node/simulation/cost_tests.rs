@@ -359,6 +359,17 @@ fn a_closing_writer_waits_until_its_slow_uplink_has_carried_its_last_byte() {
 }
 
 #[test]
+fn a_long_close_outlasts_a_stall_of_four_seconds() {
+    let mut run = Run::new(Life { centre: 1, ..UPLINK }, 1);
+    run.write(1, 800);
+    run.cluster.stop(1);
+    run.cluster.advance(30 * SECOND - MS);
+    run.cluster.pause(0, 4 * SECOND);
+    assert_eq!(run.cluster.wait_closed(&[1]), [""; 0]);
+    assert!(run.cluster.has_flag(0, "800"));
+}
+
+#[test]
 fn a_close_ends_after_ten_seconds_if_another_node_stays_and_has_the_backlog() {
     let mut run = Run::new(Life { centre: 1, per_machine: 2, ..UPLINK }, 1);
     let writer = run.random_writer();
@@ -441,8 +452,8 @@ fn a_repair_waits_five_minutes_for_a_backlog_that_never_ends() {
 
 #[test]
 fn a_slow_member_does_not_keep_others_from_repairing_a_broken_connection() {
-    for load in [0.2, 1.5] {
-        let life = Life { centre: 3, is_upload: true, value_len: 100_000, load, ..BRANCH };
+    for (centre, load) in [(3, 0.2), (3, 1.5), (4, 1.5)] {
+        let life = Life { centre, is_upload: true, value_len: 100_000, load, ..BRANCH };
         let mut run = Run::new(life, 1);
         run.work(10 * SECOND);
         run.cluster.network.cuts.extend([((1, 2), Cut::Drop), ((2, 1), Cut::Drop)]);
