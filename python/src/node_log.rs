@@ -18,6 +18,9 @@ use crate::wait::{Cause, wait};
 /// The longest wait for a logging thread to start.
 const START_PATIENCE: Duration = Duration::from_secs(5);
 
+/// A node that closes at the exit prints its new events at this interval.
+const PRINT_INTERVAL: Duration = Duration::from_secs(1);
+
 /// A node, and how many of its events are logged.
 pub(crate) struct NodeLog {
     pub(crate) node: Arc<plasmid::Node>,
@@ -55,10 +58,23 @@ impl NodeLog {
 
     /// Closes the node when Python's logger may be gone. The last warnings go to stderr.
     pub(crate) fn close_without_python(&self) {
-        let error = self.node.close().err().map(|error| error.to_string());
-        for text in std::iter::from_fn(|| self.take()).chain(error) {
-            let _ = writeln!(std::io::stderr(), "host '{}': {text}", self.id().escape_ascii());
+        self.node.begin_close();
+        // A long close says why, and the process may be killed before its end.
+        loop {
+            let result = self.node.wait_closed(PRINT_INTERVAL);
+            while let Some(text) = self.take() {
+                self.print(&text);
+            }
+            match result {
+                Ok(()) => return,
+                Err(plasmid::Error::TimedOut(_)) => {}
+                Err(error) => return self.print(&error.to_string()),
+            }
         }
+    }
+
+    fn print(&self, text: &str) {
+        let _ = writeln!(std::io::stderr(), "host '{}': {text}", self.id().escape_ascii());
     }
 
     /// Returns the oldest event that no thread has taken yet.

@@ -214,6 +214,9 @@ pub(super) const LONG_HAND_OVER: Duration = scale(HAND_OVER, 5, 1);
 /// from a slow peer, so each peer that it asks may take a copy of its backlog.
 pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
 
+/// A transfer may pause this long during that wait. That is enough to replace its connection.
+pub(super) const HAND_OVER_PAUSE: Duration = scale(HAND_OVER, 4, 1);
+
 /// Tests which times are due, and remembers the earliest future one as the next wakeup.
 pub(super) struct Deadline {
     now: Duration,

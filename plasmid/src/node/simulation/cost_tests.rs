@@ -359,14 +359,47 @@ fn a_closing_writer_waits_until_its_slow_uplink_has_carried_its_last_byte() {
 }
 
 #[test]
-fn a_long_close_outlasts_a_stall_of_four_seconds() {
-    let mut run = Run::new(Life { centre: 1, ..UPLINK }, 1);
-    run.write(1, 800);
-    run.cluster.stop(1);
-    run.cluster.advance(30 * SECOND - MS);
-    run.cluster.pause(0, 4 * SECOND);
-    assert_eq!(run.cluster.wait_closed(&[1]), [""; 0]);
-    assert!(run.cluster.has_flag(0, "800"));
+fn a_close_outlasts_a_stall_or_a_reset_during_its_upload() {
+    for is_reset in [false, true] {
+        for after_ms in [1_999, 3_000, 11_999, 13_000] {
+            let mut run = Run::new(Life { centre: 1, rate: 50_000, ..UPLINK }, 1);
+            run.write(1, 250);
+            run.cluster.stop(1);
+            run.cluster.advance(after_ms * MS);
+            if is_reset {
+                run.cluster.reset_connections(1);
+            } else {
+                run.cluster.pause(0, 4 * SECOND);
+            }
+            assert_eq!(run.cluster.wait_closed(&[1]), [""; 0], "{is_reset} {after_ms}");
+            assert!(run.cluster.has_flag(0, "250"), "{is_reset} {after_ms}");
+        }
+    }
+}
+
+#[test]
+fn a_script_that_closes_before_its_first_round_delivers_its_backlog() {
+    for count in [10, 40, 100] {
+        let mut run = Run::new(Life { centre: 1, rate: 10_000, ..UPLINK }, 1);
+        run.cluster.close_node(1);
+        run.cluster.advance(5 * SECOND);
+        run.cluster.start(1);
+        run.write(1, count);
+        assert_eq!(run.cluster.close_node(1).1, [""; 0], "{count}");
+        assert!((1..=count).all(|key| run.cluster.has_flag(0, &key.to_string())), "{count}");
+    }
+}
+
+#[test]
+fn a_close_does_not_wait_for_a_backlog_that_it_receives() {
+    for centre in 1..=3 {
+        let mut run = Run::new(Life { centre, rate: 50_000, ..BRANCH }, 1);
+        run.write(0, 1_000);
+        run.cluster.advance(5 * SECOND);
+        run.cluster.set_flag(centre, "flag");
+        let (time, _) = run.cluster.close_node(centre);
+        assert!(time <= 10 * SECOND && run.cluster.has_flag(0, "flag"), "{centre} {time:?}");
+    }
 }
 
 #[test]
@@ -386,7 +419,7 @@ fn a_close_that_outlasts_ten_seconds_says_why_and_ends_after_five_minutes() {
     run.cluster.stop(1);
     run.cluster.advance(11 * SECOND);
     let events = format!("{:?}", run.cluster.mailbox(1).wait_events(0, Duration::ZERO));
-    assert!(events.contains("the close goes on") && events.contains("1500 shared"), "{events}");
+    assert!(events.contains("the close goes on"), "{events}");
     run.cluster.advance(280 * SECOND);
     let (time, warnings) = run.cluster.ending(1, start);
     assert_eq!((time.as_secs(), warnings.len()), (300, 1));

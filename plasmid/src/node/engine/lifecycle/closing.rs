@@ -18,11 +18,10 @@
 //! | was told a time by `leave` | that time |
 //! | has nothing to lose, and has sent its departure | [`GRACE`] |
 //! | ends together with all its peers, and still compares its state with one | [`GRACE`] |
-//! | may lose something | [`HAND_OVER`] |
-//! | may lose something, and a large state is in transit | [`LONG_HAND_OVER`] |
-//! | would warn of a loss, and a large state is in transit | [`MAX_HAND_OVER`] |
+//! | may lose something | [`HAND_OVER`], or [longer](patience) while a large state is in transit |
 
 pub(crate) mod outlook;
+mod patience;
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::Duration;
@@ -32,8 +31,8 @@ use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::closing::outlook::{ClosingView, Outlook, PeerOutlook, Stake};
-use crate::node::engine::links::link::Link;
-use crate::node::engine::times::{GRACE, HAND_OVER, LONG_HAND_OVER, MAX_HAND_OVER};
+use crate::node::engine::lifecycle::closing::patience::Patience;
+use crate::node::engine::times::{GRACE, HAND_OVER};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::Quorum;
 use crate::wait::seen::WaitSeen;
@@ -171,13 +170,13 @@ fn depart(cx: &mut Context) -> ClosingState {
 struct Wait {
     seen: WaitSeen,
     started_at: Duration,
-    /// The time that the node waits if it may lose something. It grows in steps of [`HAND_OVER`].
-    patience: Duration,
+    patience: Patience,
 }
 
 impl Wait {
     fn begin(quorum: Quorum, cx: &Context) -> Result<Self, Error> {
-        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, patience: HAND_OVER })
+        let seen = ask_peers(cx.host, &quorum)?;
+        Ok(Wait { seen, started_at: cx.now, patience: Patience::new(cx.now) })
     }
 
     /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
@@ -197,12 +196,14 @@ impl Wait {
             // `seen` asks only peers that stay, so compare states with the leaving ones here.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
-        if timeout.is_none() && outlook.stake >= Stake::Copies && self.is_cut_short(view, cx) {
-            self.extend(&outlook.losses(view, cx)?, cx);
+        self.patience.observe(view.receipts, cx);
+        if timeout.is_none() && outlook.stake >= Stake::Copies && self.patience.is_over(cx.now) {
+            let has_losses = !outlook.losses(view, cx)?.is_empty();
+            self.patience.extend(has_losses, cx);
         }
         let patience = timeout.unwrap_or(match outlook.stake {
             Stake::Nothing => GRACE,
-            _ => self.patience,
+            _ => self.patience.time(),
         });
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
@@ -217,36 +218,6 @@ impl Wait {
             PeerOutlook::Answered | PeerOutlook::Gone => Duration::ZERO,
         });
         Ok(if cx.now < deadline { Continue(deadline) } else { Break(outlook) })
-    }
-
-    /// Whether the time is over, although a large state was in transit a moment ago.
-    fn is_cut_short(&self, view: ClosingView<'_>, cx: &Context) -> bool {
-        let ends_at = self.started_at + self.patience;
-        // A full link can starve a connection for seconds, so a long wait allows a longer pause.
-        let since = ends_at - HAND_OVER.max(self.patience / 5);
-        // The end of a transfer can wait in the kernel, and a question behind it. Its peer then
-        // shows that it is receiving, but does not answer.
-        let is_draining = |it: &Link| view.receipts.is_asking(it.id) && it.is_heard_since(since);
-        ends_at <= cx.now
-            && cx.links.iter().any(|link| link.has_transferred_since(since) || is_draining(link))
-    }
-
-    /// Waits for another [`HAND_OVER`], up to a limit. An end now would cause the `losses`.
-    fn extend(&mut self, losses: &[String], cx: &mut Context) {
-        let limit = if losses.is_empty() { LONG_HAND_OVER } else { MAX_HAND_OVER };
-        if self.patience >= limit {
-            return;
-        }
-        if self.patience == LONG_HAND_OVER {
-            // A supervisor may kill the process before the final warning.
-            let text = format!(
-                "the close goes on while data is in transit, for up to {} s, because {}",
-                MAX_HAND_OVER.as_secs(),
-                losses.join(", and ")
-            );
-            cx.ask(Command::Log(text.into()));
-        }
-        self.patience += HAND_OVER;
     }
 }
 

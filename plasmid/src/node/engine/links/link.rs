@@ -262,19 +262,23 @@ impl Link {
         self.inflow.is_open()
     }
 
+    /// The time for which the peer has been in the middle of sending changes.
+    pub(crate) const fn receiving_time(&self, now: Duration) -> Duration {
+        self.inflow.age(now)
+    }
+
     /// Whether this node has more changes for the connection than it has sent.
     pub(crate) fn has_more(&self) -> bool {
         self.endpoint.pusher().is_some_and(Pusher::has_more)
     }
 
-    /// Whether a large state was in transit after `time`. On a slow link, one message can keep the
-    /// socket full for seconds, while the peer shows that it is receiving.
-    pub(crate) fn has_transferred_since(&self, time: Duration) -> bool {
-        self.bulk_at >= time || self.is_held(Hold::Socket) && self.is_heard_since(time)
-    }
-
-    pub(crate) fn is_heard_since(&self, time: Duration) -> bool {
-        self.received.is_some_and(|received| received.last_at >= time)
+    /// The last time at which a large state was in transit. On a slow link, one message can keep
+    /// the socket full for seconds, while the peer shows that it is receiving.
+    pub(crate) fn transferred_at(&self) -> Duration {
+        match self.received {
+            Some(received) if self.is_held(Hold::Socket) => self.bulk_at.max(received.last_at),
+            _ => self.bulk_at,
+        }
     }
 
     pub(crate) fn peer_backlog(&self) -> Backlog {
