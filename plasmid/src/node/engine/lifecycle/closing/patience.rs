@@ -69,7 +69,7 @@ impl Patience {
         if self.time == LONG_HAND_OVER {
             // A supervisor may kill the process before the final warning.
             let text = format!(
-                "the close goes on for up to {} s, because writes that would be lost are in transit",
+                "the close goes on for up to {} s, as writes that would be lost are in transit",
                 MAX_HAND_OVER.as_secs()
             );
             cx.ask(Command::Log(text.into()));
