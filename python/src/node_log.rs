@@ -58,17 +58,22 @@ impl NodeLog {
 
     /// Closes the node when Python's logger may be gone. The last warnings go to stderr.
     pub(crate) fn close_without_python(&self) {
+        if let Err(error) = self.close_and_print() {
+            self.print(&error.to_string());
+        }
+    }
+
+    /// Closes the node when its logging thread no longer runs. A long close says why, and the
+    /// process may be killed before its end. So the events go to stderr as they come.
+    pub(crate) fn close_and_print(&self) -> Result<(), plasmid::Error> {
         self.node.begin_close();
-        // A long close says why, and the process may be killed before its end.
         loop {
             let result = self.node.wait_closed(PRINT_INTERVAL);
             while let Some(text) = self.take() {
                 self.print(&text);
             }
-            match result {
-                Ok(()) => return,
-                Err(plasmid::Error::TimedOut(_)) => {}
-                Err(error) => return self.print(&error.to_string()),
+            if !matches!(result, Err(plasmid::Error::TimedOut(_))) {
+                return result;
             }
         }
     }

@@ -56,9 +56,20 @@ impl Drop for HostOwner {
     }
 }
 
+/// Whether the interpreter is shutting down, and so has stopped its daemon threads.
+#[expect(unsafe_code, reason = "Python code cannot run while an exception is pending")]
+fn is_python_ending() -> bool {
+    // SAFETY: this function of Python only reads a flag, and may be called at any time.
+    unsafe { pyo3::ffi::Py_IsInitialized() == 0 }
+}
+
 impl HostOwner {
     fn close(&self) -> Result<(), plasmid::Error> {
-        self.node.as_ref().map_or_else(|| self.host.close(), |log| log.node.close())
+        match &self.node {
+            Some(log) if is_python_ending() => log.close_and_print(),
+            Some(log) => log.node.close(),
+            None => self.host.close(),
+        }
     }
 
     /// Logs the new warnings of a host without a node. A node has its own log. If another thread
