@@ -14,12 +14,16 @@ fn cluster(hosts: usize, budget: usize, sizes: Sizes) -> Experiment {
 
 /// Lets the rates settle. Returns the mean of the highest staleness, and each host's written bytes.
 fn observe(all: &mut Experiment) -> (f64, Vec<f64>) {
+    observe_for(all, 240)
+}
+
+fn observe_for(all: &mut Experiment, periods: usize) -> (f64, Vec<f64>) {
     let seconds = all.period_ms.div_ceil(1000);
     let run_period = |all: &mut Experiment| (0..seconds).for_each(|_| all.run_second());
     (0..120).for_each(|_| run_period(all));
     all.members.iter_mut().for_each(|member| member.written = 0);
     let count = all.members.len();
-    let staleness = Vec::from_iter((0..240).map(|period| {
+    let staleness = Vec::from_iter((0..periods).map(|period| {
         run_period(all);
         max(&all.stale(period % count, 0..count))
     }));
@@ -39,6 +43,8 @@ fn greedy(hosts: usize) -> Experiment {
 /// Compares a fifth of the writes that would fill all messages with ten times as many as that.
 fn check_overload(hosts: usize, budget: usize, sizes: Sizes, prepare: fn(&mut Experiment)) {
     let size = (sizes.start() + sizes.end()) / 2 + 20;
+    // A host writes about ten values above the budget in 240 periods. One more would look unfair.
+    let periods = if *sizes.end() > budget { 960 } else { 240 };
     let [calm, paced, unpaced] =
         [(0.2, false), (10.0, true), (10.0, false)].map(|(load, is_on)| {
             let mut all = cluster(hosts, budget, sizes.clone());
@@ -50,7 +56,7 @@ fn check_overload(hosts: usize, budget: usize, sizes: Sizes, prepare: fn(&mut Ex
             if is_on {
                 all.members.iter_mut().for_each(|it| it.desire(it.rate));
             }
-            observe(&mut all)
+            observe_for(&mut all, periods)
         });
     let (fairness, gain) = (jain(&paced.1), mean(&paced.1) / mean(&calm.1));
     let case = format!("{hosts} hosts, {budget} B, values of {sizes:?}");
