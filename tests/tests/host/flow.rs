@@ -62,7 +62,10 @@ fn check_overload(hosts: usize, budget: usize, sizes: Sizes, prepare: fn(&mut Ex
     let case = format!("{hosts} hosts, {budget} B, values of {sizes:?}");
     let (calm, paced, unpaced) = (calm.0, paced.0, unpaced.0);
     println!("{case}: {calm:.1} s, {paced:.1} s, {unpaced:.1} s, {fairness:.4}, {gain:.2} x");
-    assert!(paced < 2.0 * calm && unpaced > 2.0 * calm, "{case}");
+    // Full messages cost about a second. A tiny cluster whose rounds happen to follow each other
+    // needs less than that when it is calm.
+    let limit = if hosts <= 4 { calm + 2.0 } else { 2.0 * calm };
+    assert!(paced < limit && unpaced > 2.0 * calm, "{case}");
     assert!(fairness >= 0.99 && gain > 0.5, "{case}");
 }
 
