@@ -268,10 +268,9 @@ impl Node {
         Ok(interruptible(py, move || Ok(node.leave(timeout.0)?))??)
     }
 
-    /// Close the node, as the end of its `with` block does. The node first sends its state to three
-    /// other nodes, or to all if there are fewer. This takes at most two seconds, or up to five
-    /// minutes if a large state delays shared writes. A closed node is read-only. A second call
-    /// does nothing.
+    /// Close the node, as the end of its `with` block does. It first sends its state to up to three
+    /// other nodes. This takes at most two seconds, or up to five minutes if a large state delays
+    /// shared writes. A closed node is read-only. A second call does nothing.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.get().host.close(py)
     }

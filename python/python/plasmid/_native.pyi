@@ -374,10 +374,9 @@ class Node(Generic[T]):
         fewer) confirm the departure within `timeout` seconds. The node is closed in either case.
         """
     def close(self) -> None:
-        """Close the node, as the end of its `with` block does. The node first sends its state to
-        three other nodes, or to all if there are fewer. This takes at most two seconds, or up to
-        five minutes if a large state delays shared writes. A closed node is read-only. A second
-        call does nothing.
+        """Close the node, as the end of its `with` block does. It first sends its state to up to
+        three other nodes. This takes at most two seconds, or up to five minutes if a large state
+        delays shared writes. A closed node is read-only. A second call does nothing.
         """
     def counters(self) -> dict[str, int]:
         """Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add
