@@ -67,6 +67,13 @@ fn hook_into_exit() {
     });
 }
 
+/// Whether the interpreter is shutting down, and so has stopped its daemon threads.
+#[expect(unsafe_code, reason = "Python code cannot run while an exception is pending")]
+pub(crate) fn is_python_ending() -> bool {
+    // SAFETY: this function of Python only reads a flag, and may be called at any time.
+    unsafe { pyo3::ffi::Py_IsInitialized() == 0 }
+}
+
 /// Covers the two ways in which pools end their workers. `plasmid/_worker.py` describes them.
 fn hook_into_worker(py: Python<'_>) -> PyResult<()> {
     static HOOKED_PROCESS: AtomicU32 = AtomicU32::new(0);

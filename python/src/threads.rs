@@ -16,6 +16,7 @@ use pyo3::prelude::*;
 use pyo3::sync::MutexExt;
 
 use crate::error::{CallError, catch_panic};
+use crate::exit::is_python_ending;
 use crate::node_log::{self, NodeLog};
 use crate::text::OutputType;
 use crate::wait::interruptible;
@@ -54,13 +55,6 @@ impl Drop for HostOwner {
             }
         });
     }
-}
-
-/// Whether the interpreter is shutting down, and so has stopped its daemon threads.
-#[expect(unsafe_code, reason = "Python code cannot run while an exception is pending")]
-fn is_python_ending() -> bool {
-    // SAFETY: this function of Python only reads a flag, and may be called at any time.
-    unsafe { pyo3::ffi::Py_IsInitialized() == 0 }
 }
 
 impl HostOwner {

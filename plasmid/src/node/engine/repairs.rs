@@ -12,7 +12,7 @@
 //! | follows a light one | medium | after `REPAIR_DELAY`, once per `REPAIR_INTERVAL` |
 //! | follows a medium one | full | after `REPAIR_DELAY` |
 //! | has waited for a backlog | full | after `MAX_REPAIR_DELAY` |
-//! | follows the loss of a connection with pushes | full | after `REPAIR_DELAY`, even beside a backlog |
+//! | follows the loss of a route | full | after `REPAIR_DELAY`, even beside a backlog |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
