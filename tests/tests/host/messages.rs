@@ -151,6 +151,38 @@ fn newcomer(id: &str, second: u64, skew: i64) -> (Host, ReaderId) {
 }
 
 #[test]
+fn only_a_pause_or_a_restart_hides_that_the_clock_of_a_sender_is_ahead() {
+    let tick: fn(&mut Host) = |host| wait(host, 12..16);
+    let pause: fn(&mut Host) = |host| wait(host, 15..16);
+    let restart: fn(&mut Host) = |host| {
+        *host = Host::restore(&host.snapshot(), process(2, 2), Config::default()).expect("a host");
+        wait(host, 15..16);
+    };
+    for (step, expected) in [(tick, "gap a"), (pause, "old"), (restart, "old")] {
+        let mut a = host("a");
+        post(&mut a, &["old"]);
+        wait(&mut a, 0..12);
+        step(&mut a);
+        let (mut new, reader) = newcomer("new", 16, -20);
+        sync(&mut new, &mut a, ALL);
+        assert_eq!(read(&mut new, reader)[0], expected);
+    }
+}
+
+/// To the reader, this looks like an old message from a sender whose clock is 20 seconds ahead.
+#[test]
+fn a_new_message_arrives_although_its_relay_has_not_ticked_for_long() {
+    let (mut a, mut relay, _) = pair();
+    wait(&mut a, 0..20);
+    let (mut new, reader) = newcomer("new", 20, 0);
+    post(&mut a, &["new"]);
+    sync(&mut relay, &mut a, ALL);
+    wait(&mut relay, 19..20);
+    sync(&mut new, &mut relay, ALL);
+    assert_eq!(read(&mut new, reader), ["new"]);
+}
+
+#[test]
 fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
     for (seconds, expected) in [(4, "oldold"), (5, "gap a")] {
         let (mut a, mut b, reader) = pair();

@@ -13,7 +13,7 @@ use crate::world::{Call, Checker, Event, Packet, Source, World};
 const IN_FLIGHT_MS: u64 = 4_000;
 
 /// A reader cannot tell a sender whose clock is up to this far ahead from a late tick of its own.
-/// Nor can it tell a larger error from a pause of about that length between two ticks of any host.
+/// Nor can it tell a larger error from a longer pause of any host, or from its restart.
 const MAX_AHEAD_MS: u64 = 2_500;
 
 /// Checks these rules for the messages that come from the [steps](crate::world::messages):
@@ -82,8 +82,8 @@ struct Post {
     /// The longest time since then that a host could not measure: bytes were under way, or a
     /// host has not ticked, or its clock has jumped.
     unseen_ms: u64,
-    /// The longest time between two ticks of a host since then.
-    longest_pause_ms: u64,
+    /// Whether a host has since then paused for more than [`MAX_AHEAD_MS`], or has been restored.
+    has_met_pause: bool,
 }
 
 #[derive(Default)]
@@ -157,7 +157,7 @@ impl Checker for Deliveries {
                     sent_ms: world.now_ms,
                     skew_ms: world.machines[at].spec.clock_skew_ms.unwrap_or(0),
                     unseen_ms: 0,
-                    longest_pause_ms: 0,
+                    has_met_pause: false,
                 };
                 for ((at, _), reader) in &mut self.readers {
                     if post.is_for(&world.machines[*at].spec.id, reader) {
@@ -224,7 +224,7 @@ impl Deliveries {
             Event::Calling(Call::Tick(_)) | Event::Gossiped => {
                 let skew_ms = world.machines[at].spec.clock_skew_ms.unwrap_or(0);
                 for post in &mut self.posts {
-                    post.longest_pause_ms = post.longest_pause_ms.max(now_ms - process.ticked_ms);
+                    post.has_met_pause |= now_ms - process.ticked_ms > MAX_AHEAD_MS;
                 }
                 process.ticked_ms = now_ms;
                 self.asking = None;
@@ -236,6 +236,7 @@ impl Deliveries {
             // Only the wall clock can tell how old the messages in a file are.
             Event::Started(Source::File | Source::Snapshot, _) => {
                 unseen_ms = 2 * self.skews.values().map(|it| it.unsigned_abs()).max().unwrap_or(0);
+                self.posts.iter_mut().for_each(|post| post.has_met_pause = true);
             }
             Event::Sent(packet, _) => {
                 self.datagrams.insert(packet.bytes.clone(), (now_ms, number));
@@ -300,13 +301,14 @@ impl Deliveries {
         assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
         let ahead_ms = post.skew_ms - world.machines[at].spec.clock_skew_ms.unwrap_or(0);
         let ahead_ms = ahead_ms.max(0).unsigned_abs();
-        let has_paused = post.longest_pause_ms > MAX_AHEAD_MS;
-        let is_hidden = has_paused && ahead_ms <= post.longest_pause_ms + 3 * MAX_AHEAD_MS;
-        let ahead_ms = if is_hidden { ahead_ms } else { ahead_ms.min(MAX_AHEAD_MS) };
+        let ahead_ms = if post.has_met_pause { ahead_ms } else { ahead_ms.min(MAX_AHEAD_MS) };
         let started_ms = self.process(at).started_ms.saturating_sub(ahead_ms);
         let is_inherited = self.process(at).inherited.contains(&number);
         let is_before_start = post.is_before(started_ms, world) && !is_inherited;
-        let is_old = reader.old.contains(&number) || is_before_start;
+        // A file can have the version of a message that its writer has dropped. Only clocks then
+        // tell a successor that the message is old.
+        let is_hidden = ahead_ms > MAX_AHEAD_MS && post.sent_ms < self.process(at).started_ms;
+        let is_old = reader.old.contains(&number) && !is_hidden || is_before_start;
         assert!(!is_old, "{at} gets message {number} from before its reader");
         let lost = reader.owed.range(..number).find(has_same_sender);
         assert_eq!(lost, None, "{at} has lost a message without a gap");
