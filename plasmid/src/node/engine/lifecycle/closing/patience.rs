@@ -4,7 +4,8 @@
 //! | An end now would | The transfer may pause for | The wait lasts at most |
 //! |---|---|---|
 //! | lose nothing that the node must warn of | [`HAND_OVER`] | [`LONG_HAND_OVER`] |
-//! | cause a warning of a loss | [`HAND_OVER_PAUSE`] | [`MAX_HAND_OVER`] |
+//! | warn only because the node is still receiving | [`HAND_OVER`] | [`LONG_HAND_OVER`] |
+//! | warn of any other loss | [`HAND_OVER_PAUSE`] | [`MAX_HAND_OVER`] |
 
 use std::time::Duration;
 
