@@ -113,9 +113,11 @@ fn faults_restarts_and_departures_do_not_change_the_total_rate_for_good() {
 
 #[test]
 fn the_rates_stay_useful_while_messages_are_late_and_repeated() {
-    let (mut all, before) = (greedy(12), observe(&mut greedy(12)));
+    // The ratio is near its lower bound, so it needs a long sample.
+    let before = observe_for(&mut greedy(12), 960);
+    let mut all = greedy(12);
     all.faults = Faults { lost: 0.0, late: 0.2, repeated: 0.5 };
-    let (staleness, bytes) = observe(&mut all);
+    let (staleness, bytes) = observe_for(&mut all, 960);
     let ratio = mean(&bytes) / mean(&before.1);
     assert!((0.6..1.25).contains(&ratio) && staleness < 2.0 * before.0, "{ratio} {staleness}");
 }
