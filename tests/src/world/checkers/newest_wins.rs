@@ -26,8 +26,9 @@ pub struct NewestWins {
     /// The values that a process has written below the highest version of an earlier one, each with
     /// that version. The process writes such a value again if peers take it for a deleted one.
     backdated: BTreeMap<(Vec<u8>, Vec<u8>), u64>,
-    /// The version of the value that the current call deletes.
-    deleted: Option<u64>,
+    /// Whether the current call deletes a value with a TTL. Its version cannot tell, because two
+    /// writes can have the same one.
+    has_ttl: bool,
     /// Whether the current call deletes a value that is set aside. It then returns no version.
     is_set_aside: bool,
 }
@@ -56,7 +57,7 @@ impl Checker for NewestWins {
         match event {
             Event::Calling(Call::DeleteShared(key)) => {
                 let view = world.view(at);
-                self.deleted = version(&view, key);
+                self.has_ttl = view.shared_ttl_ms(key).flatten().is_some();
                 self.is_set_aside = view.set_aside_writes().any(|write| write.key == &key[..]);
             }
             Event::Called(Call::DeleteShared(key), &Ok(0)) if self.is_set_aside => {
@@ -67,10 +68,7 @@ impl Checker for NewestWins {
             Event::Called(Call::DeleteShared(key), &Ok(version)) => {
                 assert_eq!(world.view(at).get_shared(key), None, "a delete has no effect");
                 if version > 0 {
-                    let mut writes = self.writes[key].iter();
-                    let expires =
-                        writes.any(|old| Some(old.version) == self.deleted && old.expires);
-                    self.record(at, key, Write { version, value: None, expires });
+                    self.record(at, key, Write { version, value: None, expires: self.has_ttl });
                 }
             }
             Event::Called(Call::SetShared(key, value, ttl), &Ok(version)) => {
