@@ -15,9 +15,13 @@ use plasmid_tests::seeds::first_seed;
 /// The process that restores a host.
 const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
 
-/// A host without a clock withholds later writes at first. Each message raises its limit, so it can
-/// have accepted a forged one before its restart. The time is in the year 2108.
-const FIRST_LIMIT_MS: u64 = (1 << 42) - 1 - 365 * 24 * 3_600_000;
+/// A host hides the restored writes that are further ahead of its clock. It can have some, because
+/// it writes its own value again after the span in a forged objection.
+const YEAR_MS: u64 = 365 * 24 * 3_600_000;
+
+/// The limit of a host without a clock. Each message raises it, so the host can have accepted a
+/// later write before its restart. The time is in the year 2108.
+const FIRST_LIMIT_MS: u64 = (1 << 42) - 1 - YEAR_MS;
 
 /// Creates a host with varied state by delivering seed messages and random messages.
 fn populated_host(pick: &mut Choices) -> Host {
@@ -51,9 +55,15 @@ fn a_snapshot_contains_everything(runs: u64) {
             id == OWN || (shown.status == held.status && shown.generation >= held.generation)
         });
         after.copies.retain(|id, _| before.copies.contains_key(id));
+        for (key, (version, value)) in &before.shared {
+            let held = restored.view().shared_write(key).map(|it| (it.version, it.value));
+            assert_eq!(held, Some((*version, Some(&value[..]))), "{key:?} is lost");
+        }
+        let now_ms = host.view().now().map(|now| now.as_millis() as u64);
+        let limit_ms = now_ms.map_or(FIRST_LIMIT_MS, |now_ms| now_ms + YEAR_MS);
         for dump in [&mut before, &mut after] {
             dump.copies.remove(OWN);
-            dump.shared.retain(|_, (version, _)| *version >> 18 <= FIRST_LIMIT_MS);
+            dump.shared.retain(|_, (version, _)| *version >> 18 <= limit_ms);
             dump.copies.retain(|_, copy| copy.max_version > 0 || copy.status != Status::Present);
         }
         assert_eq!(after, before);
