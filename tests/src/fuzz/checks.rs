@@ -13,6 +13,9 @@ use crate::memory;
 /// one, and copy-on-write or a scope can add another.
 const MEMORY: usize = 160 << 10;
 
+/// Hosts accept writes up to a year ahead of a clock that these tests also set back by minutes.
+const ALMOST_A_YEAR_MS: u64 = 364 * 24 * 3_600_000;
+
 /// Calls `deliver`, which passes `message` to the host, and asserts the invariants:
 ///
 /// * The memory use is bounded.
@@ -29,6 +32,7 @@ pub fn guard<T>(
     deliver: impl FnOnce(&mut Host) -> Result<T, Error>,
 ) -> Result<T, Error> {
     let (before, forgotten) = (Dump::of(host), host.view().forgotten());
+    let ahead = own_keys_ahead(host);
     let (result, peak) = memory::measure(|| deliver(host));
     assert!(peak <= 16 * message.len() + MEMORY, "peak memory of {peak} bytes");
     let after = Dump::of(host);
@@ -54,9 +58,19 @@ pub fn guard<T>(
         // A host accepts an older write after it has forgotten a delete, or set a value aside.
         let may_go_back = || host.config().remembered == 1 || has(message, tag::OBJECTIONS);
         let is_monotonic = after.shared.get(key).is_none_or(|after| after.0 >= *version);
-        assert!(is_monotonic || may_go_back(), "{} went back", key.escape_ascii());
+        let is_allowed = is_monotonic || may_go_back() || ahead.contains(key);
+        assert!(is_allowed, "{} went back", key.escape_ascii());
     }
     result
+}
+
+/// Returns the keys that the host has written above a forged version at its limit. Such a write is
+/// too far ahead, so the host's next one replaces it with a lower version.
+fn own_keys_ahead(host: &Host) -> Vec<Vec<u8>> {
+    let view = host.view();
+    let limit_ms = view.now().map_or(0, |now| now.as_millis() as u64) + ALMOST_A_YEAR_MS;
+    let ahead = view.shared_writes().filter(|it| it.writer == host.id() && it.time_ms > limit_ms);
+    ahead.map(|it| it.key.to_vec()).collect()
 }
 
 /// Returns whether a host at its limit may forget a participant, to admit the sender of `message`.
