@@ -11,6 +11,10 @@ use crate::world::{Call, Checker, Event, World};
 /// A budget that is large enough for every message.
 const LARGE: usize = 1 << 24;
 
+/// An evicted host waits up to 30 seconds before it returns. Without a clock, it counts each
+/// message as half a second, and gets at least two in a pass.
+const UNTIMED_RETURN_PASSES: usize = 30;
+
 /// The transport of the rounds with which hosts converge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transport {
@@ -29,11 +33,13 @@ pub enum Transport {
 pub struct Convergence {
     transport: Transport,
     writes: usize,
+    evictions: usize,
 }
 
 impl Checker for Convergence {
     fn observe(&mut self, _: &mut World, _: usize, event: Event<'_>) {
         self.writes += usize::from(matches!(event, Event::Called(_, Ok(1..))));
+        self.evictions += usize::from(matches!(event, Event::Called(Call::Evict(_), Ok(1..))));
     }
 
     fn finish(&mut self, world: &mut World) {
@@ -71,16 +77,18 @@ impl Checker for Convergence {
 impl Convergence {
     /// Creates a checker whose rounds use this transport.
     pub fn over(transport: Transport) -> Convergence {
-        Convergence { transport, writes: 0 }
+        Convergence { transport, writes: 0, evictions: 0 }
     }
 
     fn max_passes(&self, world: &World) -> usize {
+        let is_untimed = world.all().any(|at| world.view(at).now().is_none());
+        let waits = if is_untimed && self.evictions > 0 { UNTIMED_RETURN_PASSES } else { 0 };
         match self.transport {
             Transport::Small | Transport::Adaptive => 40 + 30 * self.writes,
             // Updates need two passes, but a generation without updates may advance by only one
             // host per pass. The factor allows for an evicted host that returns, and for a copy
             // that has missed a compaction and must meet a complete copy.
-            Transport::Large | Transport::Streams(..) => 3 * (3 + world.machines.len()),
+            Transport::Large | Transport::Streams(..) => 3 * (3 + world.machines.len()) + waits,
         }
     }
 
