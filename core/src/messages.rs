@@ -224,6 +224,11 @@ impl Messages {
         let acks = &data.state.own_map.acks;
         let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
         facts.heard_us = acks.heard_us(peer);
+        if !view.copies.senders.gone.is_empty() {
+            let now_us = view.copies.senders.ticked.uptime_us;
+            let kept_ms = self.kept_ms();
+            facts.heard_us = self.contact.missed_since(peer, facts.heard_us, now_us, kept_ms);
+        }
         if acks.has_met(&message.sender) {
             facts.acquaintance_ms = acks.acquaintance_ms(&view.copies, peer);
         }

@@ -26,7 +26,8 @@ pub(crate) struct Facts {
     pub(super) uptime_ms: Option<u64>,
     /// The time for which this host has known the peer's process.
     pub(super) acquaintance_ms: u64,
-    /// This host's uptime when it last heard the peer, or its current uptime if it starts a round.
+    /// This host's uptime when it last heard the peer, or before the peer's recent silence. It is
+    /// the current uptime if this host starts a round.
     pub(super) heard_us: u64,
     /// The peer's uptime. Only a recently started peer reports it.
     pub(super) peer_uptime_ms: Option<u64>,

@@ -270,6 +270,8 @@ fn a_host_learns_of_a_sender_that_has_come_and_gone_behind_a_partition() {
         [&mut a, &mut b, &mut witness].into_iter().for_each(|it| wait(it, second..second + 1));
         sync(&mut a, &mut b, ALL);
     }
+    // The first answer after the partition is lost.
+    witness.receive(&b.initiate(ALL).expect("a valid budget"), ALL).expect("a valid Syn");
     sync(&mut b, &mut witness, ALL);
     assert_eq!(read(&mut b, reader), ["gap job"]);
 }
