@@ -59,8 +59,8 @@ impl Caller<'_> {
 
         let Some(member) = attempt.callee.member else { return };
         self.ask_witness(host, attempt, member, &terms);
-        if attempt.purpose == Purpose::Check {
-            self.detector.on_check(self.members, member);
+        if attempt.purpose == Purpose::Check && self.detector.on_check(self.members, member) {
+            self.calls.prolong_check(member, self.now);
         }
         // If a member is slow to answer, ping some others too. Members often fail together, and
         // the rounds alone would take long to reach them all.

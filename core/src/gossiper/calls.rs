@@ -54,6 +54,12 @@ impl Callee {
     pub(super) const fn patience_ms(&self) -> u64 {
         self.timeout_ms / 2
     }
+
+    /// The time that a check lasts from its first attempt. It exceeds the rest of the patience,
+    /// because the member's refutation may need another round to arrive.
+    fn refutation_ms(&self, pace: &Pace) -> u64 {
+        self.patience_ms().div_ceil(2) + pace.interval_ms.min(1000) * 3 / 2
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -207,9 +213,9 @@ impl Calls {
         let patience = callee.patience_ms();
         let free_at = self.congestion.free_at().max(now);
         let (due, deadline) = match purpose {
-            // Extend the deadline: the member's refutation may need another round to arrive.
             Purpose::Check => {
-                (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
+                let due = now + patience / 2;
+                (due, due + callee.refutation_ms(&self.pace))
             }
             Purpose::Challenge | Purpose::Knock => (now, now + self.pace.interval_ms / 2),
             Purpose::Pull => (free_at, free_at + patience),
@@ -241,6 +247,15 @@ impl Calls {
             again.lost_rounds = call.lost_rounds;
             again.due += pause_ms;
             again.deadline += pause_ms;
+        }
+    }
+
+    /// Gives a member its whole time to refute a doubt that this host has just published.
+    pub(super) fn prolong_check(&mut self, member: ShortId, now: u64) {
+        for call in &mut self.open {
+            if call.purpose == Purpose::Check && call.callee.member == Some(member) {
+                call.deadline = now + call.callee.refutation_ms(&self.pace);
+            }
         }
     }
 

@@ -320,11 +320,15 @@ impl Detector {
     }
 
     /// Publishes the doubt about a member whose check has begun. A member without a sound neighbour
-    /// needs none, because it names a new relay anyway.
-    pub(super) fn on_check(&mut self, members: &mut Members, short: ShortId) {
-        if members.get(short).is_some_and(|it| !members.is_stranded(short, &it.card)) {
-            self.doubt(members, short);
+    /// needs none, because it names a new relay anyway. Returns whether the doubt is new.
+    pub(super) fn on_check(&mut self, members: &mut Members, short: ShortId) -> bool {
+        let Some(member) = members.get(short) else { return false };
+        if members.is_stranded(short, &member.card) {
+            return false;
         }
+        let is_new = member.health == Health::CutOff;
+        self.doubt(members, short);
+        is_new
     }
 
     fn doubt(&mut self, members: &mut Members, short: ShortId) {

@@ -80,6 +80,14 @@ fn a_member_that_only_others_reach_stays_alive_and_up_to_date() {
 }
 
 #[test]
+fn a_member_has_its_whole_time_to_refute_a_late_doubt() {
+    // Host 0 checks host 7, but doubts it only once host 6 has refuted a doubt of its own.
+    let mut net = cluster(1_616_156_867, 8);
+    net.loss = Box::new(|from, to| if from.abs_diff(to) == 1 { 0.1 } else { 1.0 });
+    stay_alive(&mut net, 0, 30_000);
+}
+
+#[test]
 fn time_in_which_a_host_did_not_run_is_no_evidence() {
     seeds(4, |seed| {
         let mut net = cluster(seed, 3);
