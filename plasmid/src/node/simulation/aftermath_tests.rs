@@ -80,18 +80,26 @@ fn nobody_reports_a_member_after_it_has_resumed() {
 
 #[test]
 fn the_late_bytes_of_a_killed_process_do_not_keep_it_alive() {
-    with_seeds(50, |seed| {
-        let mut cluster = star(2, 2, 10, seed);
-        cluster.network.delay = SECOND / 50;
-        cut(&mut cluster, 0, 1);
-        cluster.advance_randomly(1_000..6_000, MS);
-        cluster.network.heal();
-        let rounds = cluster.rounds();
-        assert!(cluster.run_until(5 * SECOND, |it| it.rounds() > rounds + 1));
-        cluster.exit(1);
-        cluster.advance(SECOND);
-        assert_eq!(cluster.ghost(&[1]), None);
-    });
+    with_seeds(50, kill_after_a_partition);
+}
+
+#[test]
+fn a_kill_shows_in_time_although_a_probe_has_just_found_a_connection() {
+    // The old connection closes just before the new ones do.
+    kill_after_a_partition(1_073_513_741);
+}
+
+fn kill_after_a_partition(seed: u64) {
+    let mut cluster = star(2, 2, 10, seed);
+    cluster.network.delay = SECOND / 50;
+    cut(&mut cluster, 0, 1);
+    cluster.advance_randomly(1_000..6_000, MS);
+    cluster.network.heal();
+    let rounds = cluster.rounds();
+    assert!(cluster.run_until(5 * SECOND, |it| it.rounds() > rounds + 1));
+    cluster.exit(1);
+    cluster.advance(SECOND);
+    assert_eq!(cluster.ghost(&[1]), None);
 }
 
 #[test]

@@ -26,7 +26,7 @@ pub(super) struct Loss {
 /// The faults since a member has last shown that it receives.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Trouble {
-    /// The last time at which the member has closed one of several connections.
+    /// The last time at which the member has closed a connection.
     pub(super) broken_at: Option<Duration>,
     pub(super) loss: Option<Loss>,
     /// The last call to its address that was refused, or that another node has answered, and the
@@ -181,9 +181,9 @@ impl Losses {
             return;
         }
         let Some(member) = link.tag() else { return };
+        self.path(member).trouble.broken_at = Some(now);
         if has_timely_link(member, cx) {
             // An earlier fault may have broken the other connections, which then stay open.
-            self.path(member).trouble.broken_at = Some(now);
             cx.ask(Command::Ask(member));
         } else {
             self.on_lost(member, now);

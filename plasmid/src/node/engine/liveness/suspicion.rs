@@ -244,7 +244,9 @@ impl Suspicion {
         let at = if let Some((_, last_at)) = self.probed_at
             && last_at >= stage_at
         {
-            last_at + times::PROBE
+            // The last probe may have relied on a connection that has closed since.
+            let is_void = evidence.trouble.broken_at > Some(last_at);
+            last_at + if is_void { times::PROMPT } else { times::PROBE }
         } else if self.stage.is_refused() || self.report.is_some() {
             return stage_at;
         } else if evidence.has_recent_kill && !evidence.is_covered && !self.is_heard {
