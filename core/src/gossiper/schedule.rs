@@ -159,7 +159,10 @@ impl Schedule {
         // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
         let is_seeds_turn = (turn.interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY);
         if count == 1 || turn.is_looking || is_seeds_turn {
-            addresses.extend(seeds.any_working(rng, is_in_reach));
+            // A round would fetch what a transfer is bringing.
+            let is_free =
+                |short| is_in_reach(short) && !turn.catch_up.is_long_busy_with(short, now);
+            addresses.extend(seeds.any_working(rng, is_free));
         }
         if (turn.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
             addresses.extend(seeds.next_lost(is_in_reach));
@@ -169,11 +172,7 @@ impl Schedule {
             }
         }
         for address in addresses {
-            // A round would fetch what a transfer is bringing.
-            let host = seeds.last_host(&address);
-            if !host.is_some_and(|host| turn.catch_up.is_long_busy_with(host, now)) {
-                calls.push((Callee::stranger(address, &self.pace), Purpose::Once));
-            }
+            calls.push((Callee::stranger(address, &self.pace), Purpose::Once));
         }
         calls
     }

@@ -109,12 +109,6 @@ impl Seeds {
         }
     }
 
-    /// The host that has last answered at a seed.
-    pub(super) fn last_host(&self, address: &[u8]) -> Option<ShortId> {
-        let (host, _) = self.all.iter().find(|seed| seed.address == address)?.answer?;
-        Some(host)
-    }
-
     pub(super) fn take_new(&mut self) -> Option<Vec<u8>> {
         self.new.pop_front()
     }
