@@ -16,6 +16,10 @@ const IN_FLIGHT_MS: u64 = 4_000;
 /// Nor can it tell a larger error from a longer pause of any host, or from its restart.
 const MAX_AHEAD_MS: u64 = 2_500;
 
+/// A new process gets the messages from two seconds before its start. The age of a message counts
+/// from the next tick of its sender, which can be [`MAX_AHEAD_MS`] later without being a pause.
+const MAX_FETCHED_AGE_MS: u64 = 2_000 + MAX_AHEAD_MS;
+
 /// Checks these rules for the messages that come from the [steps](crate::world::messages):
 ///
 /// * A reader gets only messages for it, unchanged, at most once, and in their sender's order.
@@ -97,9 +101,9 @@ struct Reader {
 }
 
 impl Post {
-    fn is_before(&self, time_ms: u64, world: &World) -> bool {
+    fn is_before(&self, time_ms: u64, margin_ms: u64, world: &World) -> bool {
         // Each host on its way can miss some time.
-        self.sent_ms + IN_FLIGHT_MS + self.unseen_ms * world.machines.len() as u64 <= time_ms
+        self.sent_ms + margin_ms + self.unseen_ms * world.machines.len() as u64 <= time_ms
     }
 
     fn is_owned_by(&self, ids: &[Vec<u8>]) -> bool {
@@ -304,7 +308,7 @@ impl Deliveries {
         let ahead_ms = if post.has_met_pause { ahead_ms } else { ahead_ms.min(MAX_AHEAD_MS) };
         let started_ms = self.process(at).started_ms.saturating_sub(ahead_ms);
         let is_inherited = self.process(at).inherited.contains(&number);
-        let is_before_start = post.is_before(started_ms, world) && !is_inherited;
+        let is_before_start = post.is_before(started_ms, IN_FLIGHT_MS, world) && !is_inherited;
         // A file can have the version of a message that its writer has dropped. Only clocks then
         // tell a successor that the message is old.
         let is_hidden = ahead_ms > MAX_AHEAD_MS && post.sent_ms < self.process(at).started_ms;
@@ -333,7 +337,8 @@ impl Deliveries {
         };
         let Process { backlog, started_ms, .. } = *self.process(*to);
         let mut lens = BTreeMap::<usize, usize>::new();
-        for post in self.posts[..backlog].iter().filter(|it| it.is_before(started_ms, world)) {
+        let is_old = |post: &&Post| post.is_before(started_ms, MAX_FETCHED_AGE_MS, world);
+        for post in self.posts[..backlog].iter().filter(is_old) {
             if has_any(bytes, std::slice::from_ref(post)) && !is_unacked(post) {
                 *lens.entry(post.process).or_default() += post.value.len();
             }
