@@ -325,26 +325,34 @@ const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..B
 
 #[test]
 fn nodes_that_close_beside_their_backlog_deliver_it_or_use_all_their_time() {
-    with_seeds(8, |seed| {
-        let life = Life { is_upload: true, kind: Kind::Shared, ..Life::random(seed) };
-        let mut run = Run::new(life, seed);
-        let writer = run.random_writer();
-        run.write(writer, life.values_in(life.burst) as usize);
-        run.cluster.advance_randomly(0..1_000, MS);
+    with_seeds(8, close_beside_a_backlog);
+}
 
-        let closing = if run.cluster.rng.bool() { vec![writer] } else { run.writers.clone() };
-        closing.iter().for_each(|at| run.cluster.stop(*at));
-        let are_gone = |cluster: &Cluster| closing.iter().all(|at| cluster.host(*at).is_none());
-        let is_early = run.cluster.run_until(299 * SECOND, are_gone);
-        let warnings = run.cluster.wait_closed(&closing);
-        if !is_early && !warnings.is_empty() {
-            return;
-        }
-        for key in 1..=run.written {
-            let has_key = |cluster: &Cluster| cluster.has_flag(0, &key.to_string());
-            assert!(run.cluster.run_until(600 * SECOND, has_key), "{key} {warnings:?} {life:?}");
-        }
-    });
+#[test]
+fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
+    // Six nodes close together, and their peers send them parts of their own backlog.
+    close_beside_a_backlog(1_802_705_890);
+}
+
+fn close_beside_a_backlog(seed: u64) {
+    let life = Life { is_upload: true, kind: Kind::Shared, ..Life::random(seed) };
+    let mut run = Run::new(life, seed);
+    let writer = run.random_writer();
+    run.write(writer, life.values_in(life.burst) as usize);
+    run.cluster.advance_randomly(0..1_000, MS);
+
+    let closing = if run.cluster.rng.bool() { vec![writer] } else { run.writers.clone() };
+    closing.iter().for_each(|at| run.cluster.stop(*at));
+    let are_gone = |cluster: &Cluster| closing.iter().all(|at| cluster.host(*at).is_none());
+    let is_early = run.cluster.run_until(299 * SECOND, are_gone);
+    let warnings = run.cluster.wait_closed(&closing);
+    if !is_early && !warnings.is_empty() {
+        return;
+    }
+    for key in 1..=run.written {
+        let has_key = |cluster: &Cluster| cluster.has_flag(0, &key.to_string());
+        assert!(run.cluster.run_until(600 * SECOND, has_key), "{key} {warnings:?} {life:?}");
+    }
 }
 
 #[test]
@@ -391,14 +399,17 @@ fn a_script_that_closes_before_its_first_round_delivers_its_backlog() {
 }
 
 #[test]
-fn a_close_does_not_wait_for_a_backlog_that_it_receives() {
+fn a_close_waits_for_a_receipt_that_is_behind_a_backlog() {
     for centre in 1..=3 {
         let mut run = Run::new(Life { centre, rate: 50_000, ..BRANCH }, 1);
         run.write(0, 1_000);
         run.cluster.advance(5 * SECOND);
         run.cluster.set_flag(centre, "flag");
-        let (time, _) = run.cluster.close_node(centre);
-        assert!(time <= 10 * SECOND && run.cluster.has_flag(0, "flag"), "{centre} {time:?}");
+        run.cluster.stop(centre);
+        let has_ended = run.cluster.run_until(299 * SECOND, |it| it.host(centre).is_none());
+        assert!(has_ended, "{centre}");
+        assert_eq!(run.cluster.wait_closed(&[centre]), [""; 0], "{centre}");
+        assert!(run.cluster.has_flag(0, "flag"), "{centre}");
     }
 }
 

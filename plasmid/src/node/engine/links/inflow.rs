@@ -30,11 +30,6 @@ impl Inflow {
         self.ends_at.is_none()
     }
 
-    /// The age of the transfer, or zero unless that is open.
-    pub(super) const fn age(&self, now: Duration) -> Duration {
-        if self.is_open() { now.saturating_sub(self.since) } else { Duration::ZERO }
-    }
-
     /// Records a read, and returns the age of its transfer. `has_more`: the peer has said that it
     /// has more to push. `is_in_round`: a round goes on after this read.
     pub(super) fn on_read(

@@ -262,11 +262,6 @@ impl Link {
         self.inflow.is_open()
     }
 
-    /// The time for which the peer has been in the middle of sending changes.
-    pub(crate) const fn receiving_time(&self, now: Duration) -> Duration {
-        self.inflow.age(now)
-    }
-
     /// Whether this node has more changes for the connection than it has sent.
     pub(crate) fn has_more(&self) -> bool {
         self.endpoint.pusher().is_some_and(Pusher::has_more)

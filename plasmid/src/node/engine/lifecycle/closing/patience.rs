@@ -4,13 +4,14 @@
 //! | An end now would | The transfer may pause for | The wait lasts at most |
 //! |---|---|---|
 //! | lose nothing that the node must warn of | [`HAND_OVER`] | [`LONG_HAND_OVER`] |
-//! | warn only because the node is still receiving | [`HAND_OVER`] | [`LONG_HAND_OVER`] |
-//! | warn of any other loss | [`HAND_OVER_PAUSE`] | [`MAX_HAND_OVER`] |
+//! | warn of a loss | [`HAND_OVER_PAUSE`] | [`MAX_HAND_OVER`] |
+//!
+//! A transfer in either direction counts. The node's own writes can still be in the kernel while
+//! it receives, and their receipts wait behind what it receives.
 
 use std::time::Duration;
 
 use crate::node::engine::context::{Command, Context};
-use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::ReceiptService;
 use crate::node::engine::times::{HAND_OVER, HAND_OVER_PAUSE, LONG_HAND_OVER, MAX_HAND_OVER, TICK};
 
@@ -59,11 +60,8 @@ impl Patience {
     /// Adds a step if the table allows that. `has_losses`: an end now would cause a warning.
     pub(super) fn extend(&mut self, has_losses: bool, cx: &mut Context) {
         let Some(moved_at) = self.moved_at else { return };
-        let (pause, limit) = if has_losses && !is_only_behind(cx) {
-            (HAND_OVER_PAUSE, MAX_HAND_OVER)
-        } else {
-            (HAND_OVER, LONG_HAND_OVER)
-        };
+        let (pause, limit) =
+            if has_losses { (HAND_OVER_PAUSE, MAX_HAND_OVER) } else { (HAND_OVER, LONG_HAND_OVER) };
         if self.time >= limit || moved_at + pause < self.started_at + self.time {
             return;
         }
@@ -77,12 +75,4 @@ impl Patience {
         }
         self.time += HAND_OVER;
     }
-}
-
-/// Whether this node has sent all that it has, and is receiving a backlog. Its writes have then
-/// probably arrived, and only their receipts wait for that backlog.
-fn is_only_behind(cx: &Context) -> bool {
-    // Before the end of its first round, a connection carries no pushes.
-    let is_behind = |link: &Link| link.rounds() > 0 && link.receiving_time(cx.now) >= HAND_OVER;
-    cx.links.iter().any(is_behind) && !cx.links.iter().any(|link| link.is_held(Hold::Socket))
 }
