@@ -160,6 +160,8 @@ def test_parallel_tests_leave_a_development_server_alone(
         for name, value in inherited.items():
             monkeypatch.setenv(f"PLASMID_{name}", str(value))
         command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"]
+        # Otherwise pytest lists each directory above the recipes, and a dead mount there blocks it.
+        command += ["--confcutdir", str(RECIPES)]
         command += ["--disable-plugin-autoload", "-c", os.devnull, str(RECIPES / "test_flags.py")]
         runs = [subprocess.Popen(command, cwd=tmp_path) for _ in range(2)]
         assert [run.wait() for run in runs] == [0, 0]
