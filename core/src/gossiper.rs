@@ -569,8 +569,6 @@ impl Gossiper {
         reply_len: usize,
     ) -> bool {
         let Some(peer) = arrival.answerer(answer, reply_len) else { return false };
-        // This answer is what an open pull from the same peer waits for.
-        self.calls.end_pull(peer.sender.short);
         let full_trip_ms = arrival.full_trip_ms(self.pace.budget);
         let is_admitted = self.pulls().admit(Some(peer.sender.short), full_trip_ms);
         if matches!(goal, Goal::Pull) && !is_admitted {

@@ -410,11 +410,6 @@ impl Calls {
         self.open.retain(|call| call.purpose != Purpose::Seed || call.callee.address != address);
     }
 
-    /// Ends the pull from a member, if that is open.
-    pub(super) fn end_pull(&mut self, member: ShortId) {
-        self.open.retain(|it| (it.purpose, it.callee.member) != (Purpose::Pull, Some(member)));
-    }
-
     /// Ends the calls that `is_needed` refuses.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&Call) -> bool) {
         self.open.retain(is_needed);

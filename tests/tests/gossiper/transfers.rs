@@ -51,6 +51,11 @@ fn a_pull_gives_way_to_news_whose_own_pull_was_closed() {
     send_messages_beside_a_large_value(2_087_731_659);
 }
 
+#[test]
+fn a_pull_of_news_outlasts_an_answer_that_asks_for_a_channel() {
+    send_messages_beside_a_large_value(1_440_617_741);
+}
+
 fn send_messages_beside_a_large_value(seed: u64) {
     let servers = [1, 3][seed as usize % 2];
     let net = &mut cluster(seed, servers);
