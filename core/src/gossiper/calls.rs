@@ -55,7 +55,7 @@ impl Callee {
         self.timeout_ms / 2
     }
 
-    /// The time that a check lasts from its first attempt. It exceeds the rest of the patience,
+    /// The time that a check lasts from its first attempt. It is more than half of the patience,
     /// because the member's refutation may need another round to arrive.
     fn refutation_ms(&self, pace: &Pace) -> u64 {
         self.patience_ms().div_ceil(2) + pace.interval_ms.min(1000) * 3 / 2

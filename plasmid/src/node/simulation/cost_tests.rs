@@ -330,7 +330,7 @@ fn nodes_that_close_beside_their_backlog_deliver_it_or_use_all_their_time() {
 
 #[test]
 fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
-    // Six nodes close together, and their peers send them parts of their own backlog.
+    // Six nodes close together. Each starts to receive a large state during its upload.
     close_beside_a_backlog(1_802_705_890);
 }
 
