@@ -569,17 +569,22 @@ impl Gossiper {
         reply_len: usize,
     ) -> bool {
         let Some(peer) = arrival.answerer(answer, reply_len) else { return false };
+        let member = peer.sender.short;
         let full_trip_ms = arrival.full_trip_ms(self.pace.budget);
-        let is_admitted = self.pulls().admit(Some(peer.sender.short), full_trip_ms);
+        let is_admitted = self.pulls().admit_channel(member, full_trip_ms);
         if matches!(goal, Goal::Pull) && !is_admitted {
             return false;
         }
         host.reconciler.end_sweep();
         if matches!(goal, Goal::Confirm(_)) {
             // A pin can hold an older state than the one to confirm. A later pin cannot.
-            host.data.state.view.pins.release(peer.sender.short);
+            host.data.state.view.pins.release(member);
         }
-        self.catch_up.open(host, peer, goal, self.now)
+        let has_opened = self.catch_up.open(host, peer, goal, self.now);
+        if has_opened {
+            self.calls.end_pull(member);
+        }
+        has_opened
     }
 
     fn pulls(&self) -> Running<'_> {

@@ -410,6 +410,11 @@ impl Calls {
         self.open.retain(|call| call.purpose != Purpose::Seed || call.callee.address != address);
     }
 
+    /// Ends the pull from a member, if that is open.
+    pub(super) fn end_pull(&mut self, member: ShortId) {
+        self.open.retain(|it| (it.purpose, it.callee.member) != (Purpose::Pull, Some(member)));
+    }
+
     /// Ends the calls that `is_needed` refuses.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&Call) -> bool) {
         self.open.retain(is_needed);
@@ -430,9 +435,13 @@ impl Calls {
             .any(|call| (call.purpose, call.callee.member) == (Purpose::Confirm, Some(member)))
     }
 
-    /// The times for which the open pulls have waited.
-    pub(super) fn pull_delays_ms(&self, now: u64) -> impl Iterator<Item = u64> {
-        let pulls = self.open.iter().filter(|call| call.is_pulling());
+    /// The times for which the open pulls from the chosen callees have waited.
+    pub(super) fn pull_delays_ms(
+        &self,
+        now: u64,
+        is_chosen: impl Fn(&Callee) -> bool,
+    ) -> impl Iterator<Item = u64> {
+        let pulls = self.open.iter().filter(move |it| it.is_pulling() && is_chosen(&it.callee));
         pulls.map(move |call| now.saturating_sub(call.started.max(self.congestion.free_at())))
     }
 

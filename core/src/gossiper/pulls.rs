@@ -57,7 +57,22 @@ pub(super) struct Running<'a> {
 impl Running<'_> {
     /// Whether a pull may start from a peer whose round trip takes `trip_ms`.
     pub(super) fn admit(&self, peer: Option<ShortId>, trip_ms: u64) -> bool {
-        let calls = self.calls.pull_delays_ms(self.now);
+        self.admit_beside(self.calls.pull_delays_ms(self.now, |_| true), peer, trip_ms)
+    }
+
+    /// Whether a pull may start on a channel, which takes the place of a call to the same peer.
+    pub(super) fn admit_channel(&self, peer: ShortId, trip_ms: u64) -> bool {
+        let is_other = |callee: &Callee| callee.member != Some(peer);
+        self.admit_beside(self.calls.pull_delays_ms(self.now, is_other), Some(peer), trip_ms)
+    }
+
+    /// `calls` has the delays of the pulls in datagrams that would go on.
+    fn admit_beside(
+        &self,
+        calls: impl Iterator<Item = u64>,
+        peer: Option<ShortId>,
+        trip_ms: u64,
+    ) -> bool {
         let delays_ms = Vec::from_iter(calls.chain(self.catch_up.pull_delays_ms(self.now)));
         let trips = if self.is_ready { SLOW_TRIPS } else { SLOW_TRIPS_WHILE_LOADING };
         // This host's own link delays each pull alike, by a full datagram in each direction.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::GossiperConfig;
-use plasmid_tests::datagrams::{Member, name};
+use plasmid_tests::datagrams::{CHANNEL, Member, name};
 use plasmid_tests::search;
 
 use super::{Cluster, cluster, fill, has_shared, join, seeds, set, share};
@@ -114,6 +114,27 @@ fn a_transfer_takes_about_as_long_as_its_link_needs(runs: u64) {
             "{bytes} bytes for {len} on {line:?}"
         );
     });
+}
+
+#[test]
+fn a_host_starts_no_round_beside_its_transfer_from_the_same_peer() {
+    for seed in 0..20 {
+        let net = &mut cluster(seed, 2);
+        Line { speed: Some(10_000), queue_ms: 5_000, ..Line::default() }.connect(net, 1);
+        // Only pings pass at first. So a pull is still open, and the seed counts as lost.
+        net.link(1).mtu = Some(100);
+        set(net, 0, "large", &vec![7; 200_000]);
+        net.run(8_000 + 100 * seed);
+        net.link(1).mtu = None;
+        net.log = Some(Vec::new());
+        net.until(60_000, |it| it.get(0, "large").is_some()).expect("the value");
+        let log = net.log.take().expect("a log");
+        let transfer = log.iter().skip_while(|it| it.bytes[0] != CHANNEL);
+        let calls = transfer.filter(|it| it.from == 1 && it.bytes[0] != CHANNEL);
+        let rounds = calls.filter(|it| it.bytes.len() > 100).count();
+        // In its first interval, a transfer holds back neither the regular round nor the seed's.
+        assert!(rounds <= 2, "{rounds} rounds");
+    }
 }
 
 const SERVERS: usize = 6;
