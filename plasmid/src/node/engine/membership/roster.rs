@@ -300,20 +300,18 @@ impl Roster {
         let all = members.chain([((true, generation), own)]);
         let mut named = Vec::from_iter(all.filter(|(_, it)| it.zone.is_some()));
         named.sort_by_key(|(order, _)| *order);
-        let zones = BTreeMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone.clone())));
+        let zones = BTreeMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone())));
         let position = |place: &Place, tag| {
-            LayoutPosition::new(
-                zones.get(&place.machine).and_then(Option::as_deref),
-                place.machine,
-                tag,
-            )
+            LayoutPosition::new(zones.get(&place.machine).copied().flatten(), place.machine, tag)
         };
         self.position = position(own, self.tag);
-        let places = self.members.iter().chain(&self.own).map(|member| &member.card.place);
+        let entries = self.members.iter().chain(&self.own);
+        let positions = Vec::from_iter(entries.clone().map(|it| position(&it.card.place, it.tag)));
+        let places = entries.map(|member| &member.card.place);
         let open = BTreeSet::from_iter(places.filter(|it| it.is_open).map(|it| it.machine));
-        for member in self.members.iter_mut().chain(&mut self.own) {
+        for (member, position) in self.members.iter_mut().chain(&mut self.own).zip(positions) {
             member.is_open = open.contains(&member.card.place.machine);
-            member.position = position(&member.card.place, member.tag);
+            member.position = position;
             member.is_sibling = member.position.is_beside(self.position);
         }
         self.ring = self.sorted_by(|member| member.position);
