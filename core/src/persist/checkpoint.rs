@@ -90,6 +90,8 @@ struct CopySummary {
     gc_version: u64,
     is_plain: bool,
     is_set_aside: bool,
+    /// The size of a log that has missed a compaction, or 0. It can shrink without a new version.
+    missed_len: u32,
 }
 
 impl CopySummary {
@@ -99,7 +101,11 @@ impl CopySummary {
             Held::Key(_) => (0, false),
         };
         let is_set_aside = matches!(copy, Held::Key(key) if key.is_set_aside());
-        CopySummary { reached: copy.reached(), gc_version, is_plain, is_set_aside }
+        let missed_len = match copy {
+            Held::Map(map) if map.extras.missed.is_some() => map.log.len() as u32,
+            _ => 0,
+        };
+        CopySummary { reached: copy.reached(), gc_version, is_plain, is_set_aside, missed_len }
     }
 
     /// Returns whether the copy has only received more entries since `before`.

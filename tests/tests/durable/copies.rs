@@ -7,7 +7,7 @@ use plasmid::{Config, Host, Limits, Status};
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::kit::process;
 
-use crate::durable::common::{in_memory, kill, meet, open_with, status};
+use crate::durable::common::{entries, in_memory, kill, meet, open_with, status};
 
 /// A budget that is large enough for all updates of these tests.
 const LARGE: usize = 1 << 16;
@@ -60,6 +60,30 @@ fn no_remembered_participant_is_forgotten() {
         host.close().expect("the disk works");
         assert_eq!(all(&open(&disk, 2, 2)), before);
     }
+}
+
+/// A full copy drops the values that its owner has removed, although it gets no new version.
+#[test]
+fn a_value_that_a_full_copy_has_dropped_stays_gone() {
+    let disk = SimDisk::default();
+    let limits = Limits { participant_bytes: 1500, ..Limits::default() };
+    let config = Config { limits, ..Config::default() };
+    let host = open_with(&disk, 1, config.clone());
+    let owner = peer("o", 50);
+    owner.set("kept", [0; 600]).expect("within the limits");
+    owner.set("deleted", [0; 200]).expect("within the limits");
+    meet(&host, &owner, LARGE);
+    owner.set("too large", [0; 1200]).expect("within the limits");
+    owner.delete("deleted").expect("within the limits");
+    owner.change(|owner| owner.compact(None)).expect("a usable host").expect("a compaction");
+    meet(&host, &owner, 512);
+    tick(&host, 1 << 40);
+    assert_eq!(entries(&host, b"o").len(), 3);
+    (0..9).for_each(|_| meet(&host, &owner, 512));
+    let before = entries(&host, b"o");
+    assert_eq!(before.len(), 2);
+    host.close().expect("the disk works");
+    assert_eq!(entries(&open_with(&disk, 2, config), b"o"), before);
 }
 
 /// A process was killed before it stored a copy. The copy's owner must therefore discard the old
