@@ -300,7 +300,7 @@ impl Gossiper {
         let is_last = self.members.live().is_empty()
             && self.detector.due(host).is_none()
             && (host.has_stopped || !self.is_searching(host))
-            && !company::must_await_absent(host, &self.members, &self.seeds);
+            && !company::must_await_absent(host, &self.members, &self.seeds, self.is_ready());
         !stays(host)
             && (is_last && host.has_stopped || !self.pushes.has_news(&host.data))
             && self.outlet.wait_ms().is_none()

@@ -27,9 +27,14 @@ pub(super) fn may_become_member(host: &Host, peer: ShortId, is_ready: bool) -> b
 
 /// Whether a host that is going must wait for its absent members and its silent seeds. It may
 /// itself be cut off, and its shared keys, totals or messages would then be lost.
-pub(super) fn must_await_absent(host: &Host, members: &Members, seeds: &Seeds) -> bool {
+pub(super) fn must_await_absent(
+    host: &Host,
+    members: &Members,
+    seeds: &Seeds,
+    is_ready: bool,
+) -> bool {
     let may_get_a_peer = members.has_any(Health::Failed)
         || members.has_any(Health::Stopped) && !host.has_stopped
-        || seeds.has_unknown();
+        || seeds.may_lead_to(|peer| may_become_member(host, peer, is_ready));
     may_get_a_peer && (host.unexpired_write_count() > 0 || host.has_unacked_messages())
 }

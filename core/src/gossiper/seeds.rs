@@ -125,9 +125,9 @@ impl Seeds {
             || self.all.iter().any(|it| it.leads_to(&is_wanted))
     }
 
-    /// Whether some seed has never answered.
-    pub(super) fn has_unknown(&self) -> bool {
-        self.others().any(|seed| seed.answer.is_none())
+    /// Whether some seed has never answered, or has last led to a wanted host.
+    pub(super) fn may_lead_to(&self, is_wanted: impl Fn(ShortId) -> bool) -> bool {
+        self.others().any(|seed| seed.answer.is_none() || seed.leads_to(&is_wanted))
     }
 
     /// The seeds that have never answered, or that have been silent for a failure timeout.

@@ -67,6 +67,24 @@ fn a_writer_that_is_cut_off_waits() {
 }
 
 #[test]
+fn a_writer_waits_for_seeds_that_have_answered_only_its_pings() {
+    let net = &mut cluster(1, 2);
+    net.link(2).mtu = Some(300);
+    join(net, |it| it.seeds = vec![name(0), name(1)]);
+    net.run(3_000);
+    net.loss = Box::new(|from, to| f64::from(from == 2 || to == 2));
+    share(net, 2, "flag", b"on");
+    leave(net, 2);
+    run(net, 30_000);
+    assert!(net.running().eq([0, 1, 2]));
+
+    net.link(2).mtu = None;
+    net.loss = Box::new(|_, _| 0.0);
+    run(net, 9_000);
+    assert!(net.running().eq([0, 1]) && has_shared("flag")(&net.processes[0]));
+}
+
+#[test]
 fn a_new_gossiper_brings_a_host_back_that_has_left() {
     let net = &mut cluster(1, 2);
     leave(net, 1);
