@@ -513,7 +513,7 @@ impl Gossiper {
             self.traffic.rounds += 1;
             steps::follow_corrected_clock(host, message);
             if !answer.cx.has_skipped {
-                self.readiness.on_answer(message, self.now);
+                self.readiness.on_answer(host.view(), message, self.now);
             }
         }
     }

@@ -14,6 +14,7 @@ use crate::wire::call::{CallSection, StartStage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
+use crate::wire::swept::Swept;
 
 /// The intervals that a host waits before it takes its cluster to be new.
 const QUIET_INTERVALS: u64 = 3;
@@ -32,6 +33,8 @@ pub(super) struct Readiness {
     peer_starting_at: u64,
     /// The width of the short ids that is left to compare. A complete round leaves none.
     left: u64,
+    /// The short id up to which the answers of a peer without channels have left no gap.
+    swept_to: Option<ShortId>,
     /// The time at which nothing was left. Members that join later do not delay the host.
     compared_at: Option<u64>,
     /// Whether the host has ever been `Searched`. It may then have helped to found a cluster.
@@ -48,6 +51,7 @@ impl Readiness {
             unsure_at: 0,
             peer_starting_at: 0,
             left: u64::MAX,
+            swept_to: None,
             compared_at: None,
             may_be_founder: false,
         }
@@ -110,22 +114,31 @@ impl Readiness {
     }
 
     /// Reads the SynAck to a call. The host has applied all its updates.
-    pub(super) fn on_answer(&mut self, answer: &Message<'_>, now: u64) {
+    pub(super) fn on_answer(&mut self, view: &View, answer: &Message<'_>, now: u64) {
         let stage = Extensions::stage(answer);
         if stage == StartStage::Ready {
             self.source = Some((answer.sender.short, answer.sender.generation));
         }
-        if answer.more.is_some() {
-            return;
-        }
-        match Extensions::swept(answer) {
-            None if has_compared_all(answer) => self.on_complete_round(stage, now),
-            // A busy peer without channels may differ too much for any one round. The host then
-            // compares range by range. These ranges can repeat, so each counts half.
-            Some(swept) if !Extensions::accepts_channels(answer) && self.is_source(stage, now) => {
-                self.left = self.left.saturating_sub(swept.next.wrapping_sub(swept.first) / 2);
+        let Some(swept) = Extensions::swept(answer) else {
+            if answer.more.is_none() && has_compared_all(answer) {
+                self.on_complete_round(stage, now);
             }
-            _ => {}
+            return;
+        };
+        // A busy peer without channels may differ too much for any one round.
+        let needs_sweep = !Extensions::accepts_channels(answer) && self.is_source(stage, now);
+        if needs_sweep && !may_lack_large_value(view, answer, swept) {
+            self.on_swept(swept);
+        }
+    }
+
+    /// Counts a range that continues the earlier ones. Each counts half, so the host makes two
+    /// passes: the small values of the first one can leave no room for a fragment.
+    fn on_swept(&mut self, swept: Swept) {
+        let from = self.swept_to.unwrap_or(swept.first);
+        if swept.contains(from) {
+            self.left = self.left.saturating_sub(swept.next.wrapping_sub(from) / 2);
+            self.swept_to = Some(swept.next);
         }
     }
 
@@ -167,6 +180,16 @@ impl Readiness {
         self.peer_starting_at.clamp(self.unsure_at, latest)
             + QUIET_INTERVALS * self.pace.interval_ms
     }
+}
+
+/// Whether the host may lack a large value in the range of an answer. It has only a part of one, or
+/// the answer ends one, and so has had no fragment of the next. A part that replaces a value does
+/// not count, because that can go on for ever.
+fn may_lack_large_value(view: &View, answer: &Message<'_>, swept: Swept) -> bool {
+    let is_new = |short| view.held(short).is_none_or(|held| held.reached().1 == 0);
+    let mut fragments = answer.updates().filter_map(|delta| delta.fragment);
+    view.summary.unfinished.iter().any(|short| swept.contains(*short) && is_new(*short))
+        || fragments.any(|fragment| fragment.rest_len() == 0)
 }
 
 /// Whether the sender of a SynAck has found all differences between the two hosts.

@@ -12,6 +12,7 @@ use crate::round::sweep::SweepFindings;
 use crate::round::terms::Terms;
 use crate::round::write::{MessageDraft, write};
 use crate::state::view::View;
+use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 
@@ -72,6 +73,10 @@ pub(crate) fn answer(
         && !draft.missing.is_empty()
     {
         cx.may_lack_more = true;
+    } else if summary.coverage == Coverage::PartialDigest && summary.swept.is_none() {
+        // Only `more` can tell a new gossiper that a host without one has compared just a part.
+        let is_for_newcomer = Extensions::stage(message) != StartStage::Ready;
+        cx.may_lack_more |= is_for_newcomer && terms.call.is_none();
     }
     let bytes = write(view, draft, extensions, terms, cx);
     // An answer with a truncated delta makes the peer start another round. If this host started one

@@ -64,11 +64,13 @@ impl Order {
 
     /// Updates with a lower rank go into a datagram first.
     fn rank(&self, missing: &Missing<'_>) -> u64 {
-        let of_key = self.start.map_or(0, |start| missing.short.wrapping_sub(start));
-        match (self.is_first(missing), missing.copy.is_key()) {
-            (false, _) => u64::MAX,
-            (true, false) => 0,
-            (true, true) => of_key,
+        if missing.copy.is_key() {
+            // The answer of a sweep ends at the first omitted key, also if the maps go first.
+            self.start.map_or(0, |start| missing.short.wrapping_sub(start)).max(1)
+        } else if self.shared_first {
+            u64::MAX
+        } else {
+            0
         }
     }
 }

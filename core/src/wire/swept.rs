@@ -19,6 +19,11 @@ impl Swept {
     /// The size of the section, in bytes.
     pub(super) const LEN: usize = 18;
 
+    /// Whether a short id lies in the range, which can wrap around.
+    pub(crate) const fn contains(&self, short: ShortId) -> bool {
+        short.wrapping_sub(self.first) < self.next.wrapping_sub(self.first)
+    }
+
     pub(super) fn read(mut body: Reader<'_>) -> Option<Self> {
         Some(Swept { first: body.u64().ok()?, next: body.u64().ok()? & !(STEP - 1) })
     }

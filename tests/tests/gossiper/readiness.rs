@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Config, GossiperConfig};
-use plasmid_tests::datagrams::{Member, SERVICE, name, options};
+use plasmid_core::{Config, GossiperConfig, Host};
+use plasmid_tests::datagrams::{Member, SERVICE, name, options, process};
 use plasmid_tests::search;
 
 use super::{
@@ -205,6 +205,59 @@ fn a_slow_newcomer_is_ready_only_with_its_last_key() {
         net.loss = Box::new(|_, _| 0.2);
         net.until(120_000, Member::is_ready).expect("readiness");
         assert_eq!(net.processes[3].host.view().shared_entries().len(), 3_000);
+    });
+}
+
+/// Starts a host without a gossiper. It has no channels, like the gossipers of 0.1.4.
+fn plain_seed(seed: u64) -> Cluster {
+    let mut net = Cluster::new(seed);
+    let mut plain = Member::new(0, net.now_ms, Config::default(), options(0));
+    plain.host = Host::new(b"h0", process(0, net.now_ms), Config::default()).expect("a host");
+    plain.host.tick(Duration::from_millis(net.now_ms));
+    plain.gossiper = None;
+    net.add(plain);
+    net
+}
+
+#[test]
+fn a_newcomer_is_ready_only_with_all_keys_of_a_seed_without_channels() {
+    seeds(4, |seed| {
+        for (small, large) in [(100, 5), (100, 30), (1_000, 5)] {
+            let net = &mut plain_seed(seed);
+            fill(net, 0, 0..small);
+            (0..large).for_each(|at| share(net, 0, &format!("{seed} {at}"), &[0; 3_000]));
+            join(net, |_| {});
+            net.watch(30_000, |at, it| {
+                if at == 1 && it.is_ready() {
+                    assert_eq!(it.host.view().shared_entries().len(), small + large);
+                }
+            });
+            assert!(net.processes[1].is_ready());
+        }
+    });
+}
+
+#[test]
+fn a_busy_seed_without_channels_lets_a_newcomer_become_ready() {
+    seeds(2, |seed| {
+        let net = &mut plain_seed(seed);
+        let mut rng = Rng::with_seed(seed);
+        fill(net, 0, 0..1_500);
+        join(net, |_| {});
+        for step in 0..3_000 {
+            let first = rng.usize(..1_495);
+            fill(net, 0, first..first + 5);
+            if step % 50 == 0 {
+                share(net, 0, "large", &[0; 3_000]);
+            }
+            net.run(10);
+            if net.processes[1].is_ready() {
+                // Full answers can hide the large value, as the page on upgrading says.
+                let view = net.processes[1].host.view();
+                return assert!((0..1_500).all(|key| view.get_shared(&name(key)).is_some()));
+            }
+        }
+        panic!("the newcomer is not ready");
     });
 }
 
