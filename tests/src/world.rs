@@ -72,8 +72,8 @@ pub enum Event<'a> {
     Receiving(&'a Packet, usize),
     /// The host has handled a datagram, with this budget for the answer.
     Received(&'a Packet, usize, &'a Result<Answer, Error>),
-    /// The program has called the gossiper of the host.
-    Gossiped,
+    /// The program has called the gossiper of the host, to pass it this datagram or to transmit.
+    Gossiped(Option<&'a Packet>),
     /// The host has had a round with a twin: another process with the same id.
     MetTwin,
     /// A stream was opened on which the host receives updates: (stream number, peer).
@@ -98,7 +98,7 @@ impl Event<'_> {
         use Event::{Called, Gossiped, MetTwin, Received, Started, Streamed};
         matches!(
             self,
-            Started(..) | Called(..) | Received(.., Ok(_)) | Gossiped | MetTwin | Streamed(..)
+            Started(..) | Called(..) | Received(.., Ok(_)) | Gossiped(_) | MetTwin | Streamed(..)
         )
     }
 }

@@ -19,10 +19,11 @@ const SERVICE: u8 = 200;
 /// The published address of the third machine. It leads nowhere, as behind NAT.
 const PRIVATE: u8 = 201;
 
-/// Calls the gossiper of a machine, which starts at its first use.
+/// Calls the gossiper of a machine, which starts at its first use. `work` may pass it `packet`.
 fn with<R>(
     world: &mut World,
     at: usize,
+    packet: Option<&Packet>,
     work: impl FnOnce(&mut Gossiper, &mut Host, Duration) -> R,
 ) -> R {
     // So the checkers see the time before the gossiper passes it on.
@@ -39,14 +40,14 @@ fn with<R>(
         });
         work(gossiper, host, Duration::from_millis(now_ms))
     });
-    world.report(at, Event::Gossiped);
+    world.report(at, Event::Gossiped(packet));
     result
 }
 
 /// Puts the datagrams of a gossiper in flight.
 pub fn transmit(world: &mut World, at: usize) {
     let Some(budget) = world.machines[at].spec.gossiper_budget else { return };
-    let datagrams = with(world, at, |gossiper, host, now| {
+    let datagrams = with(world, at, None, |gossiper, host, now| {
         Vec::from_iter(iter::from_fn(|| gossiper.transmit(host, now)))
     });
     for (address, bytes) in datagrams {
@@ -73,7 +74,7 @@ fn lose_large(world: &mut World, at: usize) {
 /// Passes a datagram to the gossiper of its receiver, and puts the answers in flight.
 pub(super) fn receive(world: &mut World, packet: &Packet) {
     let bytes = packet.corrupted.as_ref().unwrap_or(&packet.bytes);
-    let result = with(world, packet.to, |gossiper, host, now| {
+    let result = with(world, packet.to, Some(packet), |gossiper, host, now| {
         gossiper.receive(host, bytes, &[packet.from as u8], now)
     });
     assert_eq!(result.is_err(), packet.corrupted.is_some(), "{packet:?}: {result:?}");

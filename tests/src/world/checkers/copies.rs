@@ -40,7 +40,7 @@ impl Checker for Copies {
         host.read(|host| self.oracle.follow_process(host.view(), at, event));
         match (event, self.before_call.take()) {
             (Event::Started(..), _) => drop(self.observed.remove(&at)),
-            (Event::Gossiped, _) => self.oracle.follow_gossiper(&host.view(), at),
+            (Event::Gossiped(_), _) => self.oracle.follow_gossiper(&host.view(), at),
             (Event::Calling(_), _) => self.before_call = Some(host.read(Dump::of)),
             (Event::Called(call, result), Some(before)) => match result {
                 Ok(result) => self.oracle.follow_call(world, at, call, *result, &before),

@@ -27,7 +27,8 @@ const MAX_FETCHED_AGE_MS: u64 = 2_000 + MAX_AHEAD_MS;
 ///   or to its predecessor.
 /// * Each loss is followed by a gap that names the sender or nobody, before its next message. That
 ///   needs a trace: a running process has had the message, or the reader has seen its sender,
-///   which has not left.
+///   which has not left. It also needs ticks: the sender and the receivers must not both be
+///   late by more than [`MAX_AHEAD_MS`].
 /// * A process downloads at most 4 KiB of the messages of a sender that had spread before its
 ///   start, unless they come from a sender that is leaving.
 /// * A cluster that has been idle for a minute holds no messages.
@@ -46,7 +47,8 @@ pub struct Deliveries {
     spread: usize,
     /// The time at which each datagram was sent, and the process that has sent it.
     datagrams: BTreeMap<Vec<u8>, (u64, usize)>,
-    /// For each datagram that answers another, the process that has asked.
+    /// For each datagram that answers another, the process that has asked. A gossiper answers the
+    /// process whose datagram it has got last from that machine.
     askers: BTreeMap<Vec<u8>, usize>,
     /// The process whose datagram the next one answers.
     asking: Option<usize>,
@@ -68,6 +70,8 @@ struct Process {
     seen: BTreeMap<(Vec<u8>, u64), u64>,
     /// The messages that it has got in an answer to another process. They were on their way.
     inherited: BTreeSet<usize>,
+    /// For each machine, the process from which its gossiper has last got a datagram.
+    heard: BTreeMap<usize, usize>,
 }
 
 struct Post {
@@ -88,11 +92,16 @@ struct Post {
     unseen_ms: u64,
     /// Whether a host has since then paused for more than [`MAX_AHEAD_MS`], or has been restored.
     has_met_pause: bool,
+    /// The time since the last tick of the sender.
+    sent_late_ms: u64,
+    /// The sum of those times at the hosts that have received the message.
+    received_late_ms: u64,
 }
 
 #[derive(Default)]
 struct Reader {
     prefix: Vec<u8>,
+    opened_ms: u64,
     /// The messages that were no longer on their way when the reader began.
     old: BTreeSet<usize>,
     taken: BTreeSet<usize>,
@@ -113,6 +122,12 @@ impl Post {
     fn is_for(&self, id: &[u8], reader: &Reader) -> bool {
         self.member.as_ref().is_none_or(|member| member == id)
             && self.topic.as_bytes().starts_with(&reader.prefix)
+    }
+
+    /// Whether late ticks at both ends can make the message look older than the reader.
+    fn looks_old_to(&self, reader: &Reader) -> bool {
+        let ticked_ms = self.sent_ms - self.sent_late_ms;
+        ticked_ms + MAX_AHEAD_MS < reader.opened_ms && self.received_late_ms > MAX_AHEAD_MS
     }
 
     fn has_reached(&self, host: &Host) -> bool {
@@ -162,6 +177,8 @@ impl Checker for Deliveries {
                     skew_ms: world.machines[at].spec.clock_skew_ms.unwrap_or(0),
                     unseen_ms: 0,
                     has_met_pause: false,
+                    sent_late_ms: world.now_ms - self.process(at).ticked_ms,
+                    received_late_ms: 0,
                 };
                 for ((at, _), reader) in &mut self.readers {
                     if post.is_for(&world.machines[*at].spec.id, reader) {
@@ -176,7 +193,8 @@ impl Checker for Deliveries {
                     world.machines[at].host.read(|host| self.posts[*post].has_reached(host))
                 };
                 let old = (0..self.posts.len()).filter(is_old).collect();
-                let reader = Reader { prefix: prefix.into(), old, ..Reader::default() };
+                let opened_ms = world.now_ms;
+                let reader = Reader { prefix: prefix.into(), opened_ms, old, ..Reader::default() };
                 assert!(self.readers.insert((at, id), reader).is_none(), "two readers have one id");
             }
             Event::ReaderClosed(id) => drop(self.readers.remove(&(at, id))),
@@ -197,8 +215,8 @@ impl Checker for Deliveries {
             }
             Event::Settled => {
                 let readers = self.readers.iter().filter(|(key, _)| key.0 == at);
-                let mut owed = readers.flat_map(|(_, reader)| &reader.owed);
-                let lost = owed.find(|post| self.has_trace(at, **post));
+                let owed = Vec::from_iter(readers.flat_map(|(_, reader)| self.due(reader)));
+                let lost = owed.into_iter().find(|post| self.has_trace(at, **post));
                 assert_eq!(lost, None, "{at} has lost a message without a gap");
                 self.spread = self.posts.len();
                 self.idle_since_ms.get_or_insert(world.now_ms);
@@ -225,7 +243,7 @@ impl Deliveries {
         let (process, now_ms) = (&mut self.processes[number], world.now_ms);
         let mut unseen_ms = now_ms - process.ticked_ms;
         match event {
-            Event::Calling(Call::Tick(_)) | Event::Gossiped => {
+            Event::Calling(Call::Tick(_)) | Event::Gossiped(_) => {
                 let skew_ms = world.machines[at].spec.clock_skew_ms.unwrap_or(0);
                 for post in &mut self.posts {
                     post.has_met_pause |= now_ms - process.ticked_ms > MAX_AHEAD_MS;
@@ -244,27 +262,45 @@ impl Deliveries {
             }
             Event::Sent(packet, _) => {
                 self.datagrams.insert(packet.bytes.clone(), (now_ms, number));
-                self.askers.extend(self.asking.map(|asker| (packet.bytes.clone(), asker)));
+                let asker = self.asking.or(process.heard.get(&packet.to).copied());
+                self.askers.extend(asker.map(|asker| (packet.bytes.clone(), asker)));
             }
             Event::Received(packet, .., result) => {
                 let (sent_ms, sender) = self.datagrams[&packet.bytes];
                 self.asking =
                     result.as_ref().is_ok_and(|it| it.message.is_some()).then_some(sender);
                 unseen_ms += now_ms - sent_ms;
-                if self.askers.get(&packet.bytes).is_some_and(|asker| *asker != number) {
-                    let is_in = |at: &usize| has_any(&packet.bytes, &self.posts[*at..=*at]);
-                    process.inherited.extend((0..self.posts.len()).filter(is_in));
-                }
             }
             _ => {}
+        }
+        if let Event::Gossiped(Some(packet)) = event {
+            process.heard.insert(packet.from, self.datagrams[&packet.bytes].1);
+        }
+        if let Event::Received(packet, ..) | Event::Gossiped(Some(packet)) = event
+            && self.askers.get(&packet.bytes).is_some_and(|asker| *asker != number)
+        {
+            let is_in = |at: &usize| has_any(&packet.bytes, &self.posts[*at..=*at]);
+            process.inherited.extend((0..self.posts.len()).filter(is_in));
         }
         self.posts.iter_mut().for_each(|post| post.unseen_ms = post.unseen_ms.max(unseen_ms));
         process.has_left |= matches!(event, Event::Called(Call::Leave, Ok(_)));
         if event.may_change_state() && !matches!(event, Event::Started(..)) {
+            for post in self.posts.iter_mut().filter(|post| post.process != number) {
+                let (generation, version) = post.position;
+                let is_new = process.seen.get(&(post.sender.clone(), generation)) < Some(&version);
+                if is_new && world.machines[at].host.read(|host| post.has_reached(host)) {
+                    post.received_late_ms += now_ms - process.ticked_ms;
+                }
+            }
             for copy in world.view(at).participants().iter().filter(|it| it.max_version() > 0) {
                 process.seen.insert((copy.id().into(), copy.generation()), copy.max_version());
             }
         }
+    }
+
+    /// The messages for which a reader must still get the message itself or a gap.
+    fn due<'a>(&'a self, reader: &'a Reader) -> impl Iterator<Item = &'a usize> {
+        reader.owed.iter().filter(|post| !self.posts[**post].looks_old_to(reader))
     }
 
     /// Whether the process at `at` can find out that it may lack a message.
@@ -314,7 +350,7 @@ impl Deliveries {
         let is_hidden = ahead_ms > MAX_AHEAD_MS && post.sent_ms < self.process(at).started_ms;
         let is_old = reader.old.contains(&number) && !is_hidden || is_before_start;
         assert!(!is_old, "{at} gets message {number} from before its reader");
-        let lost = reader.owed.range(..number).find(has_same_sender);
+        let lost = self.due(reader).filter(|other| **other < number).find(has_same_sender);
         assert_eq!(lost, None, "{at} has lost a message without a gap");
         reader.owed.remove(&number);
         reader.taken.insert(number);
