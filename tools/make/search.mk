@@ -3,7 +3,8 @@
 ##@ Searching for new faults
 
 SEARCH_SECONDS ?= 3600
-HANG_SECONDS ?= 1800
+# One run of a thousand nodes can take an hour.
+HANG_SECONDS ?= 6000
 
 search: test-programs ## Runs all random searches with new seeds for an hour. ONLY=NAME selects some
 	@$(PYTHON) -m tools.search --cargo $(CARGO) --seconds $(SEARCH_SECONDS) \
