@@ -73,7 +73,10 @@ pub(crate) fn answer(
         && !draft.missing.is_empty()
     {
         cx.may_lack_more = true;
-    } else if summary.coverage == Coverage::PartialDigest && summary.swept.is_none() {
+    } else if message.kind == Kind::Syn
+        && summary.coverage == Coverage::PartialDigest
+        && summary.swept.is_none()
+    {
         // Only `more` can tell a new gossiper that a host without one has compared just a part.
         let is_for_newcomer = Extensions::stage(message) != StartStage::Ready;
         cx.may_lack_more |= is_for_newcomer && terms.call.is_none();

@@ -84,7 +84,7 @@ pub(super) fn write(
     out.within(for_request, |out| describe(out, view, &request, peer, rng, terms));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
-    let has_more = !missing.is_empty() || until.is_some();
+    let has_more = !missing.is_empty() || until.is_some() || cx.may_lack_more;
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();

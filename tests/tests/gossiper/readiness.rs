@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Config, GossiperConfig, Host};
+use plasmid_core::wire::Message;
+use plasmid_core::{Config, Digests, Gossiper, GossiperConfig, Host};
 use plasmid_tests::datagrams::{Member, SERVICE, name, options, process};
 use plasmid_tests::search;
 
@@ -235,6 +236,26 @@ fn a_newcomer_is_ready_only_with_all_keys_of_a_seed_without_channels() {
             assert!(net.processes[1].is_ready());
         }
     });
+}
+
+#[test]
+fn a_plain_host_tells_a_newcomer_of_a_partial_comparison_that_has_found_nothing() {
+    let net = &mut plain_seed(1);
+    fill(net, 0, 0..1_000);
+    join(net, |_| {});
+    net.run(30_000);
+    // A new gossiper is not ready, and its digest does not fit.
+    let Member { host, gossiper, .. } = &mut net.processes[1];
+    let mut config = host.config().clone();
+    config.digests = Digests::Plain;
+    *host = Host::restore(&host.snapshot(), process(1, net.now_ms), config).expect("a snapshot");
+    *gossiper = Some(Gossiper::new(host, options(1)).expect("valid options"));
+    net.log = Some(Vec::new());
+    net.pump(1);
+    net.run(5_000);
+    let answers = net.log.iter().flatten().filter(|it| it.from == 0);
+    let answers = Vec::from_iter(answers.map(|it| Message::decode(&it.bytes).expect("a message")));
+    assert!(answers.iter().any(|it| it.more.is_some() && it.delta.is_none()));
 }
 
 #[test]
