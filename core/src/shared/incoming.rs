@@ -15,7 +15,7 @@ use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Retention};
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::Op;
-use crate::wire::ledger::LedgerObjection;
+use crate::wire::ledger::{LedgerObjection, Span};
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -122,13 +122,21 @@ pub(super) fn admit(
         }
         WriteVerdict::KeepHeld => {
             let is_repeat = held.is_some_and(|held| held.bytes == new.bytes);
-            // A host's own write comes here once it is saved, and may have lost to another by then.
             if source == WriteSource::File
                 && trust != Trust::Dead
                 && let Some(held) = held
-                && let Some(overruled) = overruled(keys, new, held)
             {
-                keys.index.losses.note_overruled(overruled);
+                // A peer adds this span itself when it gets the held write. A file never gets that.
+                let span = span_of_loser(keys, short, new, held);
+                // A host's own write comes here once it is saved, and may have lost by then.
+                if let Some(overruled) = overruled(keys, new, held) {
+                    keys.index.losses.note_overruled(overruled);
+                }
+                if trust == Trust::Sound
+                    && let Some(span) = span
+                {
+                    keys.ledger_mut().add(span);
+                }
             }
             if !is_repeat {
                 keys.tell_watchers(None, new.key, write.value);
@@ -229,6 +237,20 @@ fn place(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>)
     } else {
         Shelf::Nowhere
     }
+}
+
+/// Returns the span that the ledger would have got if `lost` had come first, and `won` had replaced
+/// it. The span keeps that value and all earlier ones away, after `won` is forgotten.
+fn span_of_loser(
+    keys: &Keys<'_>,
+    key: ShortId,
+    lost: &SharedKey<'_>,
+    won: &SharedKey<'_>,
+) -> Option<Span> {
+    let write = won.write()?;
+    let successor = keys.index.own_span.successor(keys.read(), keys.own, won.version, &write);
+    let (writer, version) = successor.follows(Some(lost)).replaced?;
+    Some(Span { key, writer, from: version, to: version })
 }
 
 /// Returns the details for a warning, if `lost` is a write of this process, and has lost only

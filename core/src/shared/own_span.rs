@@ -150,7 +150,7 @@ impl OwnSpan {
 #[derive(Clone, Copy)]
 pub(super) struct Succession {
     /// The writer and the version of a value whose replacement the ledger must record.
-    replaced: Option<(ShortId, u64)>,
+    pub(super) replaced: Option<(ShortId, u64)>,
     /// Whether this process now has one more value that its span does not cover.
     adds_uncovered: bool,
 }

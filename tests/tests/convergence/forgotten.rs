@@ -314,6 +314,31 @@ fn the_earlier_values_of_a_deleted_key_stay_away_too() {
     }
 }
 
+/// A writer that replaces its own value adds no span, so only the later value leads to the earlier.
+#[test]
+fn a_replaced_value_stays_away_in_any_order_of_the_files() {
+    let time = Time::new();
+    let file = |host: &Host| Vec::from_iter(persist::all_shared(host.view()).flatten());
+    let mut writer = time.start("writer");
+    set(&mut writer, "guest");
+    let first_value = file(&writer);
+    set(&mut writer, "guest");
+    let second_value = file(&writer);
+    let mut other = time.start("other");
+    delete(&mut other, "guest");
+    let deleted = file(&other);
+
+    for files in [[&second_value, &deleted], [&deleted, &second_value]] {
+        let mut host = time.start("worker");
+        for records in files {
+            persist::adopt_shared(&mut host, records).expect("valid records");
+        }
+        overflow(&mut host);
+        persist::adopt_shared(&mut host, &first_value).expect("valid records");
+        assert!(!has(&host, "guest"));
+    }
+}
+
 /// The ledger has room for 8,192 spans.
 #[test]
 fn a_writer_needs_one_span_for_any_number_of_deletes() {
