@@ -22,7 +22,7 @@ pub use budgets::Budgets;
 pub use change_feed::ChangeFeed;
 pub use complete_rounds::CompleteRounds;
 pub use conflicts::Conflicts;
-pub use convergence::{Convergence, Transport, in_sync};
+pub use convergence::{Convergence, Transport, in_sync, in_sync_beside_orphans};
 pub use copies::Copies;
 pub use deliveries::Deliveries;
 pub use durability::Durability;

@@ -7,7 +7,7 @@ use std::{iter, mem};
 
 use plasmid_core::{Gossiper, GossiperConfig, Host, MemberState, Status};
 
-use super::checkers::in_sync;
+use super::checkers::in_sync_beside_orphans;
 use super::{Call, Event, Machine, Packet, Step, World};
 
 /// The steps that a world with gossipers needs beside its faults.
@@ -109,7 +109,7 @@ pub fn converge(world: &mut World) {
     // An evicted host returns after a pause, and readers see evictions after a minute.
     let end_ms = world.now_ms + 300_000;
     pass(world, 2);
-    while let Err(difference) = in_sync(world).and_then(|()| all_agree(world)) {
+    while let Err(difference) = in_sync_beside_orphans(world).and_then(|()| all_agree(world)) {
         assert!(world.now_ms < end_ms, "the gossipers do not converge: {difference}");
         pass(world, if world.packets.is_empty() { 500 } else { 2 });
     }

@@ -110,16 +110,31 @@ impl Convergence {
 /// Compares the copies of all members, and describes the first difference. Copies without updates
 /// are ignored, because other hosts need not know them.
 pub fn in_sync(world: &World) -> Result<(), String> {
+    compare_copies(world, |_| true)
+}
+
+/// Like [`in_sync`], but compares only the versions of a map whose id no process has. A copy can
+/// skip a replaced value, and the write that has replaced it can have ended with its owner.
+pub fn in_sync_beside_orphans(world: &World) -> Result<(), String> {
+    compare_copies(world, |id| world.machines.iter().any(|machine| machine.spec.id == id))
+}
+
+fn compare_copies(world: &World, compares_entries: impl Fn(&[u8]) -> bool) -> Result<(), String> {
     fn copies(view: &View) -> Vec<Participant<'_>> {
         view.participants().into_iter().filter(|copy| position(*copy).1 > 0).collect()
     }
-    fn contents<'a>(copy: &Participant<'a>) -> impl PartialEq + use<'a> {
-        (copy.id(), copy.status(), copy.generation(), copy.max_version(), copy.entries())
+    fn outline<'a>(copy: &Participant<'a>) -> impl PartialEq + use<'a> {
+        (copy.id(), copy.status(), copy.generation(), copy.max_version())
     }
     for pair in world.members().windows(2) {
         let views = [world.view(pair[0]), world.view(pair[1])];
         let [a, b] = views.each_ref().map(copies);
-        let differs = |n: &usize| a.get(*n).map(contents) != b.get(*n).map(contents);
+        let differs = |n: &usize| match (a.get(*n), b.get(*n)) {
+            (Some(a), Some(b)) if outline(a) == outline(b) => {
+                compares_entries(a.id()) && a.entries() != b.entries()
+            }
+            _ => true,
+        };
         if let Some(n) = (0..a.len().max(b.len())).find(differs) {
             return Err(format!("hosts {pair:?} differ in {:?} and {:?}", a.get(n), b.get(n)));
         }
