@@ -126,7 +126,7 @@ pub(super) fn admit(
                 && trust != Trust::Dead
                 && let Some(held) = held
             {
-                // A peer adds this span itself when it gets the held write. A file never gets that.
+                // A peer records its value as replaced once it gets the winner. A file cannot.
                 let span = span_of_loser(keys, short, new, held);
                 // A host's own write comes here once it is saved, and may have lost by then.
                 if let Some(overruled) = overruled(keys, new, held) {

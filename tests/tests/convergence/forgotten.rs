@@ -314,7 +314,7 @@ fn the_earlier_values_of_a_deleted_key_stay_away_too() {
     }
 }
 
-/// A writer that replaces its own value adds no span, so only the later value leads to the earlier.
+/// A writer that replaces its own value adds no span. The span of the second value must cover both.
 #[test]
 fn a_replaced_value_stays_away_in_any_order_of_the_files() {
     let time = Time::new();
