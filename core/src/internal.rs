@@ -620,6 +620,12 @@ impl Pusher {
     pub fn skip(&mut self, host: &Host) {
         self.cursor.skip_outbox(&host.data);
     }
+
+    /// Passes over all changes so far. The peer then needs a round for later ones of the own map.
+    pub fn skip_all(&mut self, host: &Host) {
+        self.cursor.skip_outbox(&host.data);
+        self.cursor.skip_own(&host.data);
+    }
 }
 
 #[doc(hidden)]

@@ -91,9 +91,15 @@ pub(super) fn write(
     // An objection that does not fit is dropped, so the updates must leave room for it.
     let free = space - description.len();
     let free = free - extensions.wanted_len().min(free / 2);
-    // Only a full round can send the broadcasts in several messages.
-    let limit = if cx.weight == Weight::Full { terms.stream.perishable_bytes } else { usize::MAX };
-    let bytes = free.min(delta_limit(&missing, limit));
+    let mut bytes = free;
+    // Only a full round can send its updates in several messages.
+    if cx.weight == Weight::Full
+        && let Some(progress) = progress
+    {
+        // A part is at least as long as its request, or long digests would take most of the time.
+        let part = progress.part_bytes(terms.stream.first_part_bytes).max(terms.received_len);
+        bytes = free.min(part).min(delta_limit(&missing, terms.stream.perishable_bytes));
+    }
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.env.config.ordering,

@@ -110,6 +110,13 @@ impl PushCursor {
         }
     }
 
+    /// Passes over all changes of the host's own map so far.
+    pub(crate) fn skip_own(&mut self, data: &Data) {
+        if let Some(sent) = &mut self.sent {
+            sent.own = data.state.own().reached();
+        }
+    }
+
     /// If exactly one outbox item is left to push, returns the short id of its shared key or map.
     pub(crate) fn sole_item(&self, data: &Data) -> Option<ShortId> {
         let sent =

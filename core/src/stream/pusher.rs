@@ -64,6 +64,8 @@ pub struct Pusher {
     told: Backlog,
     peer_backlog: Backlog,
     message_bytes: usize,
+    /// The space for updates in the first message of a long round.
+    pub(crate) first_part_bytes: usize,
     /// The space in a message of a round for the maps that carry program messages.
     pub(crate) backlog_bytes: usize,
 }
@@ -89,6 +91,7 @@ impl Pusher {
             told: Backlog::default(),
             peer_backlog: Backlog::default(),
             message_bytes: MAX_STREAM_MESSAGE,
+            first_part_bytes: usize::MAX,
             backlog_bytes: usize::MAX,
         }
     }
@@ -190,6 +193,11 @@ impl Pusher {
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
     pub const fn set_message_bytes(&mut self, bytes: usize) {
         self.message_bytes = bytes;
+    }
+
+    /// Lets a long round start with only `bytes` of updates. Each further message has more.
+    pub const fn set_first_part_bytes(&mut self, bytes: usize) {
+        self.first_part_bytes = bytes;
     }
 
     /// Limits the bytes of program messages in each message of a round, because pushes must wait

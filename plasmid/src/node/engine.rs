@@ -44,6 +44,7 @@ mod lifecycle;
 mod links;
 mod liveness;
 mod membership;
+mod pauses;
 mod problems;
 mod pushes;
 mod receipts;
@@ -84,6 +85,7 @@ use crate::node::engine::links::link::{Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
+use crate::node::engine::pauses::Pauses;
 use crate::node::engine::problems::Problems;
 use crate::node::engine::pushes::Pushes;
 use crate::node::engine::receipts::ReceiptService;
@@ -151,6 +153,7 @@ pub(crate) struct Engine {
     siblings: Siblings,
     rounds: Rounds,
     repairs: Repairs,
+    pauses: Pauses,
     freshness: Freshness,
     receipts: ReceiptService,
     search: Search,
@@ -201,6 +204,17 @@ macro_rules! needs {
     };
 }
 
+/// Borrows the parts that tell whether a round must pause.
+macro_rules! pause_view {
+    ($it:ident) => {
+        pauses::PauseView {
+            layout: &$it.layout,
+            siblings: &$it.siblings,
+            is_closing: $it.closing.has_begun(),
+        }
+    };
+}
+
 impl Engine {
     /// Creates the engine, and writes the first *card*: the text that tells peers where this node
     /// is. A durable host stores that, so this one call can wait for the disk.
@@ -246,6 +260,7 @@ impl Engine {
             siblings: Siblings::default(),
             rounds: Rounds::new(rng),
             repairs: Repairs::default(),
+            pauses: Pauses::default(),
             freshness: Freshness::default(),
             receipts: ReceiptService::new(is_courier),
             search,
@@ -382,7 +397,7 @@ impl Engine {
         let network = [self.links.next_at(), self.discovery.next_at(), self.rounds.next_at()];
         let peers = [self.health.next_at(), self.liveness.next_at(), self.layout.next_at()];
         let own = [self.membership.next_at(), self.closing.next_at(), self.problems.next_at()];
-        let next = self.turn_at.min(self.siblings.next_at());
+        let next = self.turn_at.min(self.siblings.next_at()).min(self.pauses.next_at());
         [network, peers, own].as_flattened().iter().copied().fold(next, Duration::min)
     }
 
@@ -471,6 +486,7 @@ impl Engine {
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
                 self.repairs.on_closed(&link, reason, &self.layout, cx);
+                self.pauses.on_round_ended(link.id);
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
                 self.problems.on_closed(&link, reason, cx);
@@ -498,12 +514,14 @@ impl Engine {
                 self.identity.on_round_message(link, cx)?;
                 self.receipts.on_round_message(link, cx);
             }
+            Sign::Part(part) => self.pauses.on_part(link, part, pause_view!(self), cx),
             Sign::Download => self.search.on_download(link, cx),
             Sign::RoundDone { .. } => {
                 self.discovery.on_round_done(link, cx);
                 self.addresses.on_round_done(link, cx);
                 self.search.on_round_done(link, cx);
                 self.repairs.on_round_done(link.id);
+                self.pauses.on_round_ended(link.id);
                 self.freshness.on_contact(link, cx.now);
                 self.receipts.on_round_done(link, cx);
                 self.siblings.on_round_done(link, cx);
@@ -570,6 +588,8 @@ impl Engine {
             Command::Confirm(id, position) => self.links.confirm(id, position)?,
             Command::Hold(id, hold) => self.links.hold(id, hold),
             Command::Release(id, hold) => self.links.release(id, hold, now)?,
+            Command::Pause(id) => self.links.pause(id),
+            Command::Resume(id) => self.links.resume(id),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
             Command::ProbeLink(id) => {
@@ -626,7 +646,7 @@ impl Engine {
     /// | Step | Why it stands here |
     /// |---|---|
     /// | `expire_links` | No later step may count on a connection that has timed out. |
-    /// | `share_lag` | A backlog explains late answers, and holds repairs back. |
+    /// | `share_lag` | A backlog explains late answers, and holds repairs and long rounds back. |
     /// | `follow_members` | It judges members by the closed links. Later steps read its roster. |
     /// | `tick` | It finds spare connections and problems, by that roster. |
     /// | `choose_routes` | The routes must avoid the members that have just failed. |
@@ -681,10 +701,12 @@ impl Engine {
         self.dispatch()
     }
 
-    /// Tells the peers for how long changes have been on their way to this node.
+    /// Tells the peers for how long changes have been on their way to this node, and resumes the
+    /// rounds that have given way to them.
     fn share_lag(&mut self) {
         self.freshness.poll(self.layout.relay_link().and_then(|id| self.links.get(id)));
         self.links.tell_lag(self.freshness.rounded_lag());
+        self.pauses.poll(pause_view!(self), context!(self));
     }
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
@@ -764,6 +786,7 @@ impl Engine {
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
+        self.pauses.on_tick(cx);
         self.pushes.on_tick(routes);
         self.freshness.on_tick();
         // A node that has departed leaves the ring, which is no problem.
@@ -823,6 +846,10 @@ impl Engine {
         let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
+            // The routes carry the backlog too. Unlike pushes, a round gives way to them.
+            if !self.layout.uses(peer) {
+                self.links.drop_backlog(id)?;
+            }
         }
         self.dispatch()
     }

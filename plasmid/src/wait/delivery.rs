@@ -59,6 +59,8 @@ pub(crate) struct Arrivals {
     /// The same two, without the pushes: the messages with changes outside of any round.
     pub(crate) has_round_message: bool,
     pub(crate) has_round_news: bool,
+    /// Whether a message of a round is a *part*: its sender has more updates, or a longer digest.
+    pub(crate) has_part: bool,
     /// Whether either end has cut a round short.
     pub(crate) is_cut: bool,
 }
@@ -93,6 +95,11 @@ impl Delivery {
         self.peer_generation = message.sender.generation;
         let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
         self.held_generation = self.held_generation.or(held);
+    }
+
+    /// Records whether a message is a part of a long round.
+    pub(crate) fn note_part(&mut self, message: &Message<'_>) {
+        self.arrivals.has_part |= message.more.is_some_and(|more| more.from.is_some());
     }
 
     /// Records any message, given this host's answer to it.

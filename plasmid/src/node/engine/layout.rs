@@ -7,6 +7,7 @@
 //! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
 //!    group, or else the next in line. A member that has lately stalled ranks last. The relays form
 //!    a tree, on which [changes travel](routes). A node is a *client* of its relay.
+//!    A node that is no live member keeps its relay while it has a backlog for it.
 //! 2. The members of a group that have the same relay push to each other *directly*.
 //! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
@@ -372,7 +373,9 @@ impl Layout {
                 None => return None,
             };
             let is_new = self.routes.relay != Some(short);
-            Some(((preference, path.len(), plan.distance(short), is_new), short))
+            // A node that departs gets another rank. A new relay would fetch its backlog again.
+            let must_stay = !is_new && peer.link.has_more() && !plan.has_seat();
+            Some(((!must_stay, preference, path.len(), plan.distance(short), is_new), short))
         };
         let all = BTreeSet::from_iter(peers.iter().filter_map(order));
         all.into_iter().map(|(_, short)| short).collect()

@@ -35,6 +35,10 @@ use crate::receipts::Position;
 /// from outside the cluster. Also the number by which `max_inbound` can briefly be exceeded.
 const LOBBY: usize = 64;
 
+/// A long round with another machine starts with so few updates. They are enough to show its speed,
+/// and cost little if its receiver then [pauses](super::pauses) it.
+const FIRST_PART_BYTES: usize = 16 << 10;
+
 /// How much a full node needs a connection. The first field counts most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Worth {
@@ -260,6 +264,9 @@ impl Links {
     fn add(&mut self, mut link: Link) {
         if let Some(pusher) = link.endpoint.pusher_mut() {
             pusher.offer_receipts(self.needs_receipts);
+            if !link.ends.is_local() {
+                pusher.set_first_part_bytes(FIRST_PART_BYTES);
+            }
         }
         self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
         self.all.insert(link.id, link);
@@ -497,8 +504,29 @@ impl Links {
         Ok(())
     }
 
+    /// Gives up pushing the backlog of a connection with another machine. A round can bring it.
+    pub(super) fn drop_backlog(&mut self, id: LinkId) -> Result<(), Error> {
+        if let Some(link) = self.all.get_mut(&id)
+            && link.has_more()
+            && !link.ends.is_local()
+            && let Some(pusher) = link.endpoint.pusher_mut()
+        {
+            self.host.read(|it| pusher.skip_all(it))?;
+        }
+        Ok(())
+    }
+
     pub(super) fn confirm(&mut self, id: LinkId, position: Position) -> Result<(), Error> {
         self.all.get_mut(&id).map_or(Ok(()), |link| link.endpoint.confirm(position))
+    }
+
+    /// Keeps back the next message of a round.
+    pub(super) fn pause(&mut self, id: LinkId) {
+        self.all.entry(id).and_modify(Link::pause);
+    }
+
+    pub(super) fn resume(&mut self, id: LinkId) {
+        self.change(id, Link::resume);
     }
 
     pub(super) fn hold(&mut self, id: LinkId, hold: Hold) {

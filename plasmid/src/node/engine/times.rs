@@ -68,7 +68,7 @@ pub(super) const REPAIR_INTERVAL: Duration = scale(TICK, 10, 1);
 /// a new backlog, and the end of an old one has left the sockets.
 pub(super) const REPAIR_DELAY: Duration = scale(TICK, 2, 1);
 
-/// The longest time for which a repair waits for a backlog.
+/// The longest time for which a repair waits for a backlog, or a round gives way to one.
 pub(super) const MAX_REPAIR_DELAY: Duration = scale(TICK, 300, 1);
 
 /// The receiver of a transfer tells its peers once that has lasted this long. That is before the
@@ -210,8 +210,8 @@ pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 /// The longest such wait while a large state is in transit.
 pub(super) const LONG_HAND_OVER: Duration = scale(HAND_OVER, 5, 1);
 
-/// The longest such wait if the node would have to warn of a loss. It cannot tell a slow uplink
-/// from a slow peer, so each peer that it asks may take a copy of its backlog.
+/// The longest such wait if the node would have to warn of a loss. Its backlog can take minutes on
+/// a slow uplink.
 pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
 
 /// A transfer may pause this long during that wait. That is enough to replace its connection.

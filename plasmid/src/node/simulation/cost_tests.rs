@@ -194,6 +194,11 @@ impl Run {
         self.cluster.network.bottlenecks[usize::from(!self.life.is_upload)].carried
     }
 
+    /// The bytes that the link must carry for the values so far.
+    fn needed(&self) -> u64 {
+        (self.written * (self.life.value_len + FRAMING) * self.life.copies()) as u64
+    }
+
     fn behind(&self, at: usize) -> Duration {
         self.cluster.mailbox(at).stats().behind
     }
@@ -219,7 +224,7 @@ fn check_burst(life: Life, seed: u64) {
     run.work(5 * SECOND);
     let has_converged = run.cluster.run_until(SECOND, has_converged);
 
-    let needed = (run.written * (life.value_len + FRAMING) * life.copies()) as f64;
+    let needed = run.needed() as f64;
     let connections = run.cluster.between_zones().len() as u64;
     let chatter = CHATTER * connections * (run.cluster.now - start).as_secs();
     let copies = (run.carried() - before).saturating_sub(chatter) as f64 / needed;
@@ -315,17 +320,29 @@ fn a_job_that_ends_after_its_burst_does_not_make_a_zone_fetch_it_again() {
         run.cluster.close_node(job);
         run.cluster.advance(30 * SECOND);
         assert!((1..=800).all(|key| run.cluster.has_flag(6, &key.to_string())), "{job}");
-        // A new connection can replace one of the job's. Its first round takes a part of a copy.
-        assert!(run.carried() - before < 7_000_000, "{job}: {}", run.carried() - before);
+        assert!(
+            run.carried() - before < 13 * run.needed() / 10,
+            "{job}: {}",
+            run.carried() - before
+        );
     }
 }
 
 /// An office with a zone of its own writes behind an uplink of 800 kbit/s.
 const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
 
+/// What a further connection may carry before its round pauses: a digest, and the first parts.
+const FIRST_MESSAGES: u64 = 600_000;
+
 #[test]
-fn nodes_that_close_beside_their_backlog_deliver_it_or_use_all_their_time() {
+fn nodes_that_close_beside_their_backlog_deliver_it_at_a_bounded_cost() {
     with_seeds(8, close_beside_a_backlog);
+}
+
+#[test]
+fn a_close_beside_a_backlog_adds_about_half_a_copy_on_average() {
+    let copies = (1..=12).map(close_beside_a_backlog).sum::<f64>() / 12.0;
+    assert!(copies <= 1.5, "{copies}");
 }
 
 #[test]
@@ -334,25 +351,72 @@ fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
     close_beside_a_backlog(1_802_705_890);
 }
 
-fn close_beside_a_backlog(seed: u64) {
+/// Returns the number of copies that the link has carried.
+fn close_beside_a_backlog(seed: u64) -> f64 {
     let life = Life { is_upload: true, kind: Kind::Shared, ..Life::random(seed) };
     let mut run = Run::new(life, seed);
+    let before = run.carried();
     let writer = run.random_writer();
     run.write(writer, life.values_in(life.burst) as usize);
     run.cluster.advance_randomly(0..1_000, MS);
 
     let closing = if run.cluster.rng.bool() { vec![writer] } else { run.writers.clone() };
+    // Two rounds can go on side by side, and each pair of nodes can begin another one.
+    let needed = run.needed();
+    let pairs = (closing.len() * run.readers.len()) as u64;
+    let max_bytes = 5 * needed / 2 + pairs * FIRST_MESSAGES;
+    let max_time = 15 * SECOND + SECOND * max_bytes as u32 / life.rate;
+    let start = run.cluster.now;
     closing.iter().for_each(|at| run.cluster.stop(*at));
     let are_gone = |cluster: &Cluster| closing.iter().all(|at| cluster.host(*at).is_none());
-    let is_early = run.cluster.run_until(299 * SECOND, are_gone);
+    assert!(run.cluster.run_until(max_time.min(299 * SECOND), are_gone), "{life:?}");
     let warnings = run.cluster.wait_closed(&closing);
-    if !is_early && !warnings.is_empty() {
-        return;
-    }
     for key in 1..=run.written {
         let has_key = |cluster: &Cluster| cluster.has_flag(0, &key.to_string());
-        assert!(run.cluster.run_until(600 * SECOND, has_key), "{key} {warnings:?} {life:?}");
+        let time = (start + max_time).saturating_sub(run.cluster.now);
+        assert!(run.cluster.run_until(time, has_key), "{key} {warnings:?} {life:?}");
     }
+    let carried = run.carried() - before;
+    assert!(carried <= max_bytes, "{carried} bytes for {needed} in {life:?}");
+    carried as f64 / needed as f64
+}
+
+#[test]
+fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
+    for kind in [Kind::Shared, Kind::Broadcast] {
+        for closes in [true, false] {
+            let mut run = Run::new(Life { kind, rate: 500_000, ..UPLINK }, 1);
+            let before = run.carried();
+            run.write(5, 2_000);
+            if closes {
+                assert_eq!(run.cluster.close_node(5).1, [""; 0], "{kind:?}");
+            } else {
+                run.cluster.set_flag(5, "done");
+                let host = run.cluster.host(5).expect("a running node");
+                let seen = host.begin_wait_stored_by(Quorum::default()).expect("an open host");
+                assert!(run.cluster.wait(5, "done", seen, 27 * SECOND).0.is_ok(), "{kind:?}");
+            }
+            run.cluster.advance(10 * SECOND);
+            let copies = (run.carried() - before) as f64 / run.needed() as f64;
+            assert!((1.0..=1.3).contains(&copies), "{copies} {kind:?} {closes}");
+        }
+    }
+}
+
+#[test]
+fn a_round_that_gives_way_to_an_endless_backlog_still_delivers_its_own_data() {
+    let life = Life { centre: 1, office: 2, has_zones: false, rate: 200_000, load: 1.5, ..UPLINK };
+    let mut run = Run::new(life, 1);
+    run.cluster.close_node(2);
+    run.writers = vec![1];
+    run.work(10 * SECOND);
+    run.cluster.network.cuts.extend([((1, 2), Cut::Drop), ((2, 1), Cut::Drop)]);
+    run.cluster.start(2);
+    (0..20).for_each(|key| run.cluster.write_flag(2, &format!("own {key}"), 5_000));
+    run.cluster.perform_actions(2);
+    run.work(45 * SECOND);
+    assert!((0..20).all(|key| run.cluster.has_flag(0, &format!("own {key}"))));
+    assert_eq!(run.cluster.record.accusations, []);
 }
 
 #[test]

@@ -172,6 +172,11 @@ impl LayoutPlan {
         self.own.rank.short
     }
 
+    /// Whether this node is a live member. A visitor is none, nor is a node that has departed.
+    pub(super) fn has_seat(&self) -> bool {
+        self.seats.contains(&self.own)
+    }
+
     /// The other live members.
     pub(super) fn others(&self) -> impl Iterator<Item = ShortId> {
         self.others.keys().copied()

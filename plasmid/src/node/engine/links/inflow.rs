@@ -1,4 +1,4 @@
-//! Measures for how long a connection has been busy with the changes of its peer.
+//! Measures for how long a connection has been busy with the changes of its peer, and at what speed.
 
 use std::time::Duration;
 
@@ -8,12 +8,21 @@ use crate::wait::delivery::Arrivals;
 /// transfer. Pauses occur on a full link, where the packets of other connections come in between.
 const PAUSE_PARTS: u32 = 4;
 
+/// The speed of a message. Its first read only starts the clock, so those bytes do not count.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Part {
+    pub(crate) bytes: usize,
+    pub(crate) time: Duration,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Inflow {
     /// The start of the current transfer.
     since: Duration,
     /// The time of the first bytes after the last complete message.
     message_at: Option<Duration>,
+    /// What has followed those bytes. It still describes a message that has just ended.
+    part: Part,
     /// The time at which the transfer ends without further bytes. `None` while more must come.
     ends_at: Option<Duration>,
     /// Whether the last message of a round has brought changes, and that round goes on.
@@ -30,8 +39,33 @@ impl Inflow {
         self.ends_at.is_none()
     }
 
-    /// Records a read, and returns the age of its transfer. `has_more`: the peer has said that it
-    /// has more to push. `is_in_round`: a round goes on after this read.
+    /// The measure of the last message, unless that has come all at once.
+    pub(super) fn part(&self) -> Option<Part> {
+        (self.part.bytes > 0).then_some(self.part)
+    }
+
+    /// The age of the transfer that is under way, or else zero.
+    pub(super) fn age(&self, now: Duration) -> Duration {
+        let has_ended = self.ends_at.is_some_and(|at| at < now);
+        if has_ended { Duration::ZERO } else { now.saturating_sub(self.since) }
+    }
+
+    /// Measures the speed of a message, of which `len` bytes have arrived.
+    pub(super) fn on_bytes(&mut self, len: usize, now: Duration) {
+        self.part = match self.message_at {
+            Some(at) => Part { bytes: self.part.bytes + len, time: now.saturating_sub(at) },
+            None => Part::default(),
+        };
+    }
+
+    /// Ends the transfer, because this node does not ask for the rest of its round.
+    pub(super) const fn on_pause(&mut self) {
+        self.is_fetching = false;
+        self.ends_at = Some(Duration::ZERO);
+    }
+
+    /// Records what a read has brought, and returns the age of its transfer. `has_more`: the peer
+    /// has said that it has more to push. `is_in_round`: a round goes on after this read.
     pub(super) fn on_read(
         &mut self,
         arrivals: Arrivals,
@@ -44,7 +78,7 @@ impl Inflow {
         }
         let message_at = *self.message_at.get_or_insert(now);
         if arrivals.has_round_message {
-            self.is_fetching = arrivals.has_round_news && is_in_round;
+            self.is_fetching = (arrivals.has_round_news || arrivals.has_part) && is_in_round;
         }
         if arrivals.has_message {
             self.message_at = None;

@@ -13,6 +13,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::links::inflow::Inflow;
+pub(crate) use crate::node::engine::links::inflow::Part;
 use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
@@ -69,6 +70,8 @@ pub(crate) enum Sign {
     Asked,
     /// A message of a round has arrived. Its answer has yet to be sent.
     RoundMessage,
+    /// That message is a part of a long round, whose sender waits for a request for the rest.
+    Part(Part),
     /// This node's ping or round has got an answer, after this time.
     Answered(Duration),
     /// The peer has shown that it receives.
@@ -108,11 +111,12 @@ struct StartedRound {
     number: u64,
 }
 
-/// The times of the first byte that has arrived, and of the last one.
+/// The times of the first byte that has arrived and of the last one, and the number of bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Received {
     pub(crate) first_at: Duration,
     pub(crate) last_at: Duration,
+    pub(crate) bytes: u64,
 }
 
 /// An open connection. Other parts of the engine only ever get a shared reference to it.
@@ -135,6 +139,9 @@ pub(crate) struct Link {
     holds: [bool; 4],
     /// The bytes that have arrived during a download.
     unread: Vec<u8>,
+    /// Whether the next message of the round must wait in `unsent`. Pushes go on meanwhile.
+    is_paused: bool,
+    unsent: Vec<u8>,
     pub(crate) opened_at: Duration,
     /// The time at which the connection times out unless data arrives.
     deadline: Duration,
@@ -179,6 +186,8 @@ impl Link {
             notice: None,
             holds: [false; 4],
             unread: Vec::new(),
+            is_paused: false,
+            unsent: Vec::new(),
             opened_at: now,
             deadline: now.saturating_add(GIVE_UP),
             asked_at: now,
@@ -260,6 +269,15 @@ impl Link {
     /// Whether the peer is in the middle of sending changes.
     pub(crate) const fn is_receiving(&self) -> bool {
         self.inflow.is_open()
+    }
+
+    /// For how long the peer has been sending changes without a break.
+    pub(crate) fn transfer_age(&self, now: Duration) -> Duration {
+        self.inflow.age(now)
+    }
+
+    pub(crate) const fn is_paused(&self) -> bool {
+        self.is_paused
     }
 
     /// Whether this node has more changes for the connection than it has sent.
@@ -350,6 +368,16 @@ impl Link {
         std::mem::take(&mut self.unread)
     }
 
+    /// Keeps back the answer to the last message of the round.
+    pub(super) const fn pause(&mut self) {
+        self.is_paused = true;
+        self.inflow.on_pause();
+    }
+
+    pub(super) const fn resume(&mut self) {
+        self.is_paused = false;
+    }
+
     pub(super) fn start_round(&mut self, weight: Weight, now: Duration) {
         if let Endpoint::Initiator(initiator) = &mut self.endpoint {
             initiator.stream.request_round(weight);
@@ -391,7 +419,9 @@ impl Link {
         let (arrivals, result) = self.endpoint.receive(bytes);
         self.bytes_since_send += bytes.len();
         let first_at = self.received.map_or(now, |received| received.first_at);
-        self.received = Some(Received { first_at, last_at: now });
+        let total = self.received.map_or(0, |received| received.bytes) + bytes.len() as u64;
+        self.received = Some(Received { first_at, last_at: now, bytes: total });
+        self.inflow.on_bytes(bytes.len(), now);
         if !arrivals.has_message || bytes.len() >= BULK_BYTES {
             self.bulk_at = now;
         }
@@ -535,6 +565,12 @@ impl Link {
         if transfer_age >= QUEUED {
             tell(Sign::Backlog(transfer_age));
         }
+        if arrivals.has_part
+            && !has_round_ended
+            && let Some(part) = self.inflow.part()
+        {
+            tell(Sign::Part(part));
+        }
 
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
@@ -556,7 +592,8 @@ impl Link {
         wants: impl Fn(Source) -> bool,
         now: Duration,
     ) -> Result<(Vec<u8>, bool), Error> {
-        let round = self.endpoint.transmit()?;
+        self.unsent.extend(self.endpoint.transmit()?);
+        let round = if self.is_paused { Vec::new() } else { std::mem::take(&mut self.unsent) };
         let has_more = self.endpoint.push(wants)?;
         let mut bytes = self.endpoint.transmit()?;
         if bytes.len() >= BULK_BYTES {
