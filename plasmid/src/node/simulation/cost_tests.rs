@@ -404,6 +404,38 @@ fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
 }
 
 #[test]
+fn a_node_that_departs_keeps_pushing_its_backlog_to_its_relay() {
+    for centre in 3..=7 {
+        let mut run = Run::new(Life { centre, rate: 500_000, ..UPLINK }, 1);
+        let echo = |run: &Run| run.cluster.network.bottlenecks[1].carried;
+        let before = echo(&run);
+        run.write(centre, 800);
+        run.cluster.advance(600 * MS);
+        assert_eq!(run.cluster.close_node(centre).1, [""; 0], "{centre}");
+        // A new relay would send the node its own backlog, as that arrives from the old one.
+        assert!(echo(&run) - before < run.needed() / 10, "{centre} {}", echo(&run) - before);
+    }
+}
+
+#[test]
+fn a_round_goes_on_beside_a_backlog_if_it_is_clearly_faster() {
+    let mut cluster = Cluster::switched_off(4, 1, 1);
+    cluster.nodes[3].port = None;
+    cluster.nodes[3].place.zone = Some("office".into());
+    let mut cluster = cluster.settle_in_order(0..4);
+    // The relay gets 50 KB a second, and each other peer twenty times as much.
+    cluster.network.bandwidth = 1_000_000;
+    cluster.network.bottlenecks = vec![Bottleneck::new(50_000, 200 * MS); 2];
+    cluster.network.machines[0].zone = 1;
+    (0..600).for_each(|key| cluster.write_flag(3, &key.to_string(), 5_000));
+    cluster.perform_actions(3);
+    cluster.advance(2 * SECOND);
+    let (time, warnings) = cluster.close_node(3);
+    assert!(time < 5 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
+    assert!(cluster.has_flag(1, "599") || cluster.has_flag(2, "599"));
+}
+
+#[test]
 fn a_round_that_gives_way_to_an_endless_backlog_still_delivers_its_own_data() {
     let life = Life { centre: 1, office: 2, has_zones: false, rate: 200_000, load: 1.5, ..UPLINK };
     let mut run = Run::new(life, 1);
