@@ -204,17 +204,6 @@ macro_rules! needs {
     };
 }
 
-/// Borrows the parts that tell whether a round must pause.
-macro_rules! pause_view {
-    ($it:ident) => {
-        pauses::PauseView {
-            layout: &$it.layout,
-            siblings: &$it.siblings,
-            is_closing: $it.closing.has_begun(),
-        }
-    };
-}
-
 impl Engine {
     /// Creates the engine, and writes the first *card*: the text that tells peers where this node
     /// is. A durable host stores that, so this one call can wait for the disk.
@@ -339,6 +328,7 @@ impl Engine {
                     return self.finish(ending);
                 }
                 self.discovery.on_closing();
+                self.pauses.on_closing();
             }
         }
         self.dispatch()
@@ -498,6 +488,10 @@ impl Engine {
     }
 
     fn on_sign(&mut self, id: LinkId, sign: Sign) -> Result<(), Error> {
+        if matches!(sign, Sign::Part(..)) {
+            // The same changes can have come through the ring.
+            self.read_ring(false)?;
+        }
         let Some(link) = self.links.get(id) else { return Ok(()) };
         self.commands.extend(self.health.on_sign(link, &sign, self.now));
         let cx = context!(self);
@@ -514,7 +508,9 @@ impl Engine {
                 self.identity.on_round_message(link, cx)?;
                 self.receipts.on_round_message(link, cx);
             }
-            Sign::Part(part) => self.pauses.on_part(link, part, pause_view!(self), cx),
+            Sign::Part(speed, writer) => {
+                self.pauses.on_part(link, (speed, writer), &self.layout, cx)
+            }
             Sign::Download => self.search.on_download(link, cx),
             Sign::RoundDone { .. } => {
                 self.discovery.on_round_done(link, cx);
@@ -555,6 +551,7 @@ impl Engine {
     /// Passes on the changes that a peer or the ring has brought.
     fn on_arrival(&mut self, arrival: Arrival) -> Result<(), Error> {
         self.pushes.on_arrival(arrival.source, self.layout.routes());
+        self.pauses.on_arrival(arrival, self.now);
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
@@ -646,7 +643,8 @@ impl Engine {
     /// | Step | Why it stands here |
     /// |---|---|
     /// | `expire_links` | No later step may count on a connection that has timed out. |
-    /// | `share_lag` | A backlog explains late answers, and holds repairs and long rounds back. |
+    /// | `share_lag` | A backlog explains late answers, and holds repairs back. |
+    /// | `resume_rounds` | A round must not wait for the backlog of a connection that has closed. |
     /// | `follow_members` | It judges members by the closed links. Later steps read its roster. |
     /// | `tick` | It finds spare connections and problems, by that roster. |
     /// | `choose_routes` | The routes must avoid the members that have just failed. |
@@ -662,6 +660,7 @@ impl Engine {
     fn turn(&mut self, wall: Duration) -> Result<(), Error> {
         self.expire_links()?;
         self.share_lag();
+        self.resume_rounds()?;
         self.follow_members()?;
         if self.tick_at <= self.now {
             self.tick(wall)?;
@@ -701,12 +700,19 @@ impl Engine {
         self.dispatch()
     }
 
-    /// Tells the peers for how long changes have been on their way to this node, and resumes the
-    /// rounds that have given way to them.
+    /// Tells the peers for how long changes have been on their way to this node.
     fn share_lag(&mut self) {
         self.freshness.poll(self.layout.relay_link().and_then(|id| self.links.get(id)));
         self.links.tell_lag(self.freshness.rounded_lag());
-        self.pauses.poll(pause_view!(self), context!(self));
+    }
+
+    /// Resumes the rounds that have paused for long enough. Their rivals can come through the ring.
+    fn resume_rounds(&mut self) -> Result<(), Error> {
+        if self.pauses.has_race() {
+            self.read_ring(false)?;
+        }
+        self.pauses.poll(&self.layout, context!(self));
+        Ok(())
     }
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
@@ -844,10 +850,12 @@ impl Engine {
     /// Sends what waits on a connection.
     fn transmit(&mut self, id: LinkId) -> Result<(), Error> {
         let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
+        let had_backlog = self.links.get(id).is_some_and(Link::has_more);
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
-            // The routes carry the backlog too. Unlike pushes, a round gives way to them.
-            if !self.layout.uses(peer) {
+            // The routes carry a new backlog too, and a round gives way to them. But a peer that has
+            // just left the routes relies on the rest of its pushes.
+            if !had_backlog && !self.layout.uses(peer) {
                 self.links.drop_backlog(id)?;
             }
         }

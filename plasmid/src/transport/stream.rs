@@ -97,9 +97,9 @@ impl Host {
     ) -> Result<Answer, Error> {
         let (mut terms, position) = self.terms_and_position(terms)?;
         terms.set_skipped(delivery.has_skipped());
-        let mut answer = self.respond(message, terms, |message| {
-            delivery.set_peer(message);
-            delivery.note_part(message);
+        let mut answer = self.respond(message, terms, |decoded| {
+            delivery.set_peer(decoded);
+            delivery.note_transfer(decoded, message.len());
         })?;
         delivery.note_arrival(&answer);
         // Only rounds show what the peer holds. A push answers no message of this host.

@@ -16,6 +16,7 @@ use plasmid_core::wire::{Acked, Message, ShortId};
 use crate::error::Error;
 use crate::host::Host;
 use crate::receipts::{Position, Refused};
+use crate::wait::bulk::Bulk;
 
 /// What one end of a stream knows about its peer.
 #[derive(Debug, Default)]
@@ -61,6 +62,7 @@ pub(crate) struct Arrivals {
     pub(crate) has_round_news: bool,
     /// Whether a message of a round is a *part*: its sender has more updates, or a longer digest.
     pub(crate) has_part: bool,
+    pub(crate) bulk: Option<Bulk>,
     /// Whether either end has cut a round short.
     pub(crate) is_cut: bool,
 }
@@ -97,8 +99,11 @@ impl Delivery {
         self.held_generation = self.held_generation.or(held);
     }
 
-    /// Records whether a message is a part of a long round.
-    pub(crate) fn note_part(&mut self, message: &Message<'_>) {
+    /// Records what a message of `len` bytes shows of a long transfer.
+    pub(crate) fn note_transfer(&mut self, message: &Message<'_>, len: usize) {
+        if let Some(bulk) = Bulk::of(message, len) {
+            self.arrivals.bulk = Some(bulk.after(self.arrivals.bulk));
+        }
         self.arrivals.has_part |= message.more.is_some_and(|more| more.from.is_some());
     }
 

@@ -25,19 +25,16 @@ use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Action, Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
-use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
+use crate::node::engine::links::link::{CloseReason, FIRST_PART_BYTES, Hold, Link, Sign};
 use crate::node::engine::refusals;
 use crate::node::engine::times::{BACKLOG, CALL, Deadline};
 use crate::node::stats::Stats;
 use crate::receipts::Position;
+use crate::wait::bulk::Bulk;
 
 /// The maximum number of inbound connections that have brought no valid message, and so may come
 /// from outside the cluster. Also the number by which `max_inbound` can briefly be exceeded.
 const LOBBY: usize = 64;
-
-/// A long round with another machine starts with so few updates. They are enough to show its speed,
-/// and cost little if its receiver then [pauses](super::pauses) it.
-const FIRST_PART_BYTES: usize = 16 << 10;
 
 /// How much a full node needs a connection. The first field counts most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -89,6 +86,7 @@ pub(super) struct Arrival {
     pub(super) link: Option<LinkId>,
     pub(super) has_shared_key: bool,
     pub(super) is_by_round: bool,
+    pub(super) bulk: Option<Bulk>,
 }
 
 /// An attempt to open a connection.
@@ -314,7 +312,8 @@ impl Links {
             let has_shared_key = note_source(host, link, before)?;
             let source = link.short;
             let is_by_round = arrivals.has_round_news;
-            let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round };
+            let bulk = arrivals.bulk;
+            let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round, bulk };
             events.push_back(LinkEvent::Changed(arrival));
         }
         if let Err(reason) = result {

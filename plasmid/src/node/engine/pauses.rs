@@ -1,26 +1,29 @@
-//! Pauses a long round while a backlog arrives by another way, unless the round is clearly faster.
+//! Pauses a long round while its changes arrive by another way too, unless it is clearly faster.
 //!
 //! A *round* compares two nodes' states, and transfers what one lacks in *parts*. A *backlog*
 //! consists of changes that wait for a connection. Most rounds are [cut](super::repairs) when they
 //! find one. But the first round of a connection must be complete, and so must one for a receipt.
 //!
 //! Such a round may share the slow link of the backlog, and then only carries a second copy. Or it
-//! may go around that link, and then delivers the writes of a closing node in time. Only its speed
-//! tells which. So the receiver keeps back its request for the next part, until one of these holds:
+//! may go around that link, or have other changes, and then delivers the writes of a closing node
+//! in time. So only a round with a *rival* pauses: changes of the same writer that come by another
+//! way. The receiver then keeps back its request for the next part, until one of these holds:
 //!
 //! * The backlog has ended, or has lasted [`MAX_REPAIR_DELAY`].
-//! * The last part has come [`ADVANTAGE`] times as fast as all else since the round's first pause.
-//! * The pause has lasted [`MAX_PAUSE`] times as long as that part. The round may have other data.
+//! * The last part has come [`ADVANTAGE`] times as fast as the rival, since the first pause.
+//! * The pause has lasted [`MAX_PAUSE`] times as long as that part.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use plasmid_core::wire::ShortId;
+
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::io::LinkId;
 use crate::node::engine::layout::Layout;
-use crate::node::engine::links::link::{Link, Part};
-use crate::node::engine::siblings::Siblings;
-use crate::node::engine::times::{Deadline, MAX_REPAIR_DELAY, QUEUED};
+use crate::node::engine::links::Arrival;
+use crate::node::engine::links::link::{Link, Speed};
+use crate::node::engine::times::{Deadline, MAX_REPAIR_DELAY, QUEUED, TOO_SLOW};
 
 /// Connections that share a link are about equally fast, so a round needs more to go on.
 const ADVANTAGE: f64 = 2.0;
@@ -28,63 +31,36 @@ const ADVANTAGE: f64 = 2.0;
 /// The longest pause, as a multiple of the time that the last part took.
 const MAX_PAUSE: u32 = 32;
 
-/// A node may get a backlog through a relay, which passes on only whole pushes of about this size.
-const UNSEEN_BYTES: u64 = 128 << 10;
-
-/// The parts of the engine whose state a pause depends on.
-#[derive(Clone, Copy)]
-pub(super) struct PauseView<'a> {
-    pub(super) layout: &'a Layout,
-    pub(super) siblings: &'a Siblings,
-    pub(super) is_closing: bool,
-}
-
-impl PauseView<'_> {
-    /// Whether the round on `link` should give way to a backlog.
-    fn must_yield(self, link: &Link, cx: &Context) -> bool {
-        // A new node fetches its state on one connection anyway. The requests of a closing node
-        // can carry its last writes.
-        if !cx.phase.is_settled() || self.is_closing {
-            return false;
-        }
-        let relay = self.layout.relay_link().and_then(|id| cx.links.get(id));
-        let relay_lag = Duration::from_millis(relay.map_or(0, |it| it.peer_backlog().lag_ms));
-        let others = cx.links.iter().filter(|other| other.id != link.id);
-        let age = others.map(|other| other.transfer_age(cx.now)).fold(relay_lag, Duration::max);
-        (QUEUED..MAX_REPAIR_DELAY).contains(&age)
-    }
-
-    /// The number of bytes that this node has ever received by other ways than `link`.
-    fn bytes_beside(self, link: &Link, cx: &Context) -> u64 {
-        let all = cx.links.stats().bytes_in + self.siblings.counts().bytes_in;
-        all - link.received.map_or(0, |received| received.bytes)
-    }
-}
+/// A rival starts with this lead, because its changes show only when a whole push has arrived.
+const PUSH_BYTES: usize = 128 << 10;
 
 /// A round that has paused at least once.
 #[derive(Clone, Copy, Debug)]
 struct Race {
-    /// The time of its first pause, and the bytes that had come by other ways until then.
     started_at: Duration,
-    bytes_beside: u64,
-    /// Its last part, and the time at which that was complete.
-    part: Part,
+    /// The writer of most updates in the last part that had any.
+    writer: ShortId,
+    rival_bytes: usize,
+    /// The speed of the last part, and the time at which that was complete.
+    speed: Speed,
     part_at: Duration,
 }
 
 impl Race {
-    /// The end of the pause, if the count of the bytes from other ways stays at `bytes_beside`.
-    fn resumes_at(self, bytes_beside: u64) -> Duration {
-        let rival_bytes = bytes_beside - self.bytes_beside + UNSEEN_BYTES;
-        let parts = ADVANTAGE * rival_bytes as f64 / self.part.bytes as f64;
-        let won_at = self.started_at + self.part.time.mul_f64(parts);
-        won_at.min(self.part_at + MAX_PAUSE * self.part.time)
+    /// The end of the pause, unless the rival brings more.
+    fn resumes_at(self) -> Duration {
+        let parts = ADVANTAGE * self.rival_bytes as f64 / self.speed.bytes as f64;
+        let won_at = self.started_at + self.speed.time.mul_f64(parts);
+        won_at.min(self.part_at + MAX_PAUSE * self.speed.time)
     }
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Pauses {
     races: BTreeMap<LinkId, Race>,
+    /// When many new changes of a writer have last come on a connection, or else through the ring.
+    arrived_at: BTreeMap<(ShortId, Option<LinkId>), Duration>,
+    is_closing: bool,
     next_at: Duration,
 }
 
@@ -93,19 +69,44 @@ impl Pauses {
         self.next_at
     }
 
-    /// Pauses a round after a part, if a backlog arrives beside it.
-    pub(super) fn on_part(&mut self, link: &Link, part: Part, view: PauseView, cx: &mut Context) {
+    /// Whether a round depends on what arrives by other ways.
+    pub(super) fn has_race(&self) -> bool {
+        !self.races.is_empty()
+    }
+
+    /// Pauses a round after a part, if it has a rival. A part without updates has no `writer`.
+    pub(super) fn on_part(
+        &mut self,
+        link: &Link,
+        (speed, writer): (Speed, Option<ShortId>),
+        layout: &Layout,
+        cx: &mut Context,
+    ) {
+        let earlier = self.races.get(&link.id).copied();
+        let Some(writer) = writer.or(earlier.map(|race| race.writer)) else { return };
+        let has_rival = self.arrived_at.keys().any(|it| it.0 == writer && it.1 != Some(link.id));
         // Only a peer that answers pings can keep a paused connection alive.
-        if link.ends.is_local() || !link.has_controls() || !view.must_yield(link, cx) {
+        let can_pause = !link.ends.is_local() && link.has_controls();
+        if !has_rival || !can_pause || !self.must_yield(link, layout, cx) {
             return;
         }
-        let bytes_beside = view.bytes_beside(link, cx);
-        let new = Race { started_at: cx.now, bytes_beside, part, part_at: cx.now };
-        let race = self.races.entry(link.id).or_insert(new);
-        race.part = part;
-        race.part_at = cx.now;
+        let started_at = earlier.map_or(cx.now, |race| race.started_at);
+        let rival_bytes = earlier.map_or(PUSH_BYTES, |race| race.rival_bytes);
+        self.races
+            .insert(link.id, Race { started_at, writer, rival_bytes, speed, part_at: cx.now });
         self.next_at = Duration::ZERO;
         cx.ask(Command::Pause(link.id));
+    }
+
+    /// Counts new changes for the rival of each round that has the same writer.
+    pub(super) fn on_arrival(&mut self, arrival: Arrival, now: Duration) {
+        let Some(bulk) = arrival.bulk else { return };
+        self.arrived_at.insert((bulk.writer, arrival.link), now);
+        for (id, race) in &mut self.races {
+            if race.writer == bulk.writer && arrival.link != Some(*id) {
+                race.rival_bytes += bulk.bytes;
+            }
+        }
     }
 
     /// Forgets a round that is complete, or whose connection has closed.
@@ -113,22 +114,41 @@ impl Pauses {
         self.races.remove(&link);
     }
 
-    /// Keeps both ends of each paused round from giving up its connection.
-    pub(super) fn on_tick(&self, cx: &mut Context) {
+    /// Ends all pauses for good. The requests of a closing node can carry its last writes.
+    pub(super) const fn on_closing(&mut self) {
+        self.is_closing = true;
+        self.next_at = Duration::ZERO;
+    }
+
+    /// Forgets old rivals, and keeps both ends of each paused round from giving up its connection.
+    pub(super) fn on_tick(&mut self, cx: &mut Context) {
+        self.arrived_at.retain(|_, at| cx.now < *at + TOO_SLOW);
         let paused = cx.links.iter().filter(|link| link.is_paused());
         cx.out.extend(paused.map(|link| Command::Ping(link.id)));
     }
 
     /// Ends the pauses that are over.
-    pub(super) fn poll(&mut self, view: PauseView, cx: &mut Context) {
+    pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) {
         let mut deadline = Deadline::after(cx.now);
         for (id, race) in &self.races {
             let Some(link) = cx.links.get(*id).filter(|it| it.is_paused()) else { continue };
-            let resumes_at = race.resumes_at(view.bytes_beside(link, cx));
-            if !view.must_yield(link, cx) || deadline.is_due(resumes_at) {
+            if !self.must_yield(link, layout, cx) || deadline.is_due(race.resumes_at()) {
                 cx.ask(Command::Resume(*id));
             }
         }
         self.next_at = deadline.next_at;
+    }
+
+    /// Whether a backlog arrives beside the round on `link`, or at this node's relay.
+    fn must_yield(&self, link: &Link, layout: &Layout, cx: &Context) -> bool {
+        // A new node fetches its state on one connection anyway.
+        if !cx.phase.is_settled() || self.is_closing {
+            return false;
+        }
+        let relay = layout.relay_link().and_then(|id| cx.links.get(id));
+        let relay_lag = Duration::from_millis(relay.map_or(0, |it| it.peer_backlog().lag_ms));
+        let others = cx.links.iter().filter(|other| other.id != link.id);
+        let age = others.map(|other| other.transfer_age(cx.now)).fold(relay_lag, Duration::max);
+        (QUEUED..MAX_REPAIR_DELAY).contains(&age)
     }
 }

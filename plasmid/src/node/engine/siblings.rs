@@ -169,7 +169,13 @@ impl Siblings {
             repair(link);
         }
         let source = Some(RING);
-        Ok(is_news.then_some(Arrival { source, link: None, has_shared_key, is_by_round: false }))
+        Ok(is_news.then_some(Arrival {
+            source,
+            link: None,
+            has_shared_key,
+            is_by_round: false,
+            bulk: pulled.bulk,
+        }))
     }
 
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {

@@ -331,8 +331,11 @@ fn a_job_that_ends_after_its_burst_does_not_make_a_zone_fetch_it_again() {
 /// An office with a zone of its own writes behind an uplink of 800 kbit/s.
 const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
 
-/// What a further connection may carry before its round pauses: a digest, and the first parts.
+/// What a further connection may carry besides its digests: a push, and the first parts of a round.
 const FIRST_MESSAGES: u64 = 600_000;
+
+/// The bytes for each key in the digests of a round that finds thousands of differences.
+const DIGESTS: u64 = 32;
 
 #[test]
 fn nodes_that_close_beside_their_backlog_deliver_it_at_a_bounded_cost() {
@@ -364,7 +367,7 @@ fn close_beside_a_backlog(seed: u64) -> f64 {
     // Two rounds can go on side by side, and each pair of nodes can begin another one.
     let needed = run.needed();
     let pairs = (closing.len() * run.readers.len()) as u64;
-    let max_bytes = 5 * needed / 2 + pairs * FIRST_MESSAGES;
+    let max_bytes = 5 * needed / 2 + pairs * (FIRST_MESSAGES + DIGESTS * run.written as u64);
     let max_time = 15 * SECOND + SECOND * max_bytes as u32 / life.rate;
     let start = run.cluster.now;
     closing.iter().for_each(|at| run.cluster.stop(*at));
@@ -429,26 +432,42 @@ fn a_round_goes_on_beside_a_backlog_if_it_is_clearly_faster() {
     cluster.network.machines[0].zone = 1;
     (0..600).for_each(|key| cluster.write_flag(3, &key.to_string(), 5_000));
     cluster.perform_actions(3);
-    cluster.advance(2 * SECOND);
+    cluster.advance(6 * SECOND);
     let (time, warnings) = cluster.close_node(3);
     assert!(time < 5 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
     assert!(cluster.has_flag(1, "599") || cluster.has_flag(2, "599"));
 }
 
 #[test]
-fn a_round_that_gives_way_to_an_endless_backlog_still_delivers_its_own_data() {
-    let life = Life { centre: 1, office: 2, has_zones: false, rate: 200_000, load: 1.5, ..UPLINK };
-    let mut run = Run::new(life, 1);
-    run.cluster.close_node(2);
-    run.writers = vec![1];
-    run.work(10 * SECOND);
-    run.cluster.network.cuts.extend([((1, 2), Cut::Drop), ((2, 1), Cut::Drop)]);
-    run.cluster.start(2);
-    (0..20).for_each(|key| run.cluster.write_flag(2, &format!("own {key}"), 5_000));
-    run.cluster.perform_actions(2);
-    run.work(45 * SECOND);
-    assert!((0..20).all(|key| run.cluster.has_flag(0, &format!("own {key}"))));
-    assert_eq!(run.cluster.record.accusations, []);
+fn jobs_with_their_own_uplinks_do_not_wait_for_each_other() {
+    let jobs = [1, 2, 3, 4];
+    let mut cluster = Cluster::switched_off(5, 1, 1).seeded_by(&[0]).settle_in_order([0]);
+    cluster.network.bottlenecks = vec![Bottleneck::new(250_000, 100 * MS); 5];
+    cluster.network.bottlenecks[0] = Bottleneck::new(10_000_000, MS);
+    for job in jobs {
+        cluster.network.machines[job].zone = job;
+        cluster.nodes[job].port = None;
+        cluster.start(job);
+        (0..200).for_each(|key| cluster.write_flag(job, &format!("{job}/{key}"), 5_000));
+        cluster.stop(job);
+    }
+    // Each uplink needs four seconds.
+    cluster.advance(6 * SECOND);
+    for job in jobs {
+        assert!((0..200).all(|key| cluster.has_flag(0, &format!("{job}/{key}"))), "{job}");
+    }
+    assert_eq!(cluster.wait_closed(&jobs), [""; 0]);
+}
+
+#[test]
+fn the_direct_peers_of_a_closing_node_get_the_rest_of_their_pushes() {
+    let mut run = Run::new(Life { has_zones: false, rate: 1_000_000, ..UPLINK }, 1);
+    run.write(5, 400);
+    run.cluster.advance(3 * SECOND);
+    assert_eq!(run.cluster.close_node(5).1, [""; 0]);
+    run.cluster.advance(SECOND);
+    assert!((0..5).all(|at| run.cluster.has_flag(at, "400")));
+    assert_eq!(run.cluster.record.failed.len(), 0);
 }
 
 #[test]

@@ -10,7 +10,7 @@ const PAUSE_PARTS: u32 = 4;
 
 /// The speed of a message. Its first read only starts the clock, so those bytes do not count.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Part {
+pub(crate) struct Speed {
     pub(crate) bytes: usize,
     pub(crate) time: Duration,
 }
@@ -22,7 +22,7 @@ pub(super) struct Inflow {
     /// The time of the first bytes after the last complete message.
     message_at: Option<Duration>,
     /// What has followed those bytes. It still describes a message that has just ended.
-    part: Part,
+    speed: Speed,
     /// The time at which the transfer ends without further bytes. `None` while more must come.
     ends_at: Option<Duration>,
     /// Whether the last message of a round has brought changes, and that round goes on.
@@ -39,9 +39,9 @@ impl Inflow {
         self.ends_at.is_none()
     }
 
-    /// The measure of the last message, unless that has come all at once.
-    pub(super) fn part(&self) -> Option<Part> {
-        (self.part.bytes > 0).then_some(self.part)
+    /// The speed of the last message, unless that has come all at once.
+    pub(super) fn speed(&self) -> Option<Speed> {
+        (self.speed.bytes > 0).then_some(self.speed)
     }
 
     /// The age of the transfer that is under way, or else zero.
@@ -52,9 +52,9 @@ impl Inflow {
 
     /// Measures the speed of a message, of which `len` bytes have arrived.
     pub(super) fn on_bytes(&mut self, len: usize, now: Duration) {
-        self.part = match self.message_at {
-            Some(at) => Part { bytes: self.part.bytes + len, time: now.saturating_sub(at) },
-            None => Part::default(),
+        self.speed = match self.message_at {
+            Some(at) => Speed { bytes: self.speed.bytes + len, time: now.saturating_sub(at) },
+            None => Speed::default(),
         };
     }
 

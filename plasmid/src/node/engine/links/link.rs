@@ -13,7 +13,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::links::inflow::Inflow;
-pub(crate) use crate::node::engine::links::inflow::Part;
+pub(crate) use crate::node::engine::links::inflow::Speed;
 use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
@@ -24,6 +24,10 @@ const MIN_SPEED: usize = 4_000;
 
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
+
+/// A long round with another machine starts with so few updates. They are enough to show its speed,
+/// and cost little if its receiver then [pauses](crate::node::engine::pauses) it.
+pub(super) const FIRST_PART_BYTES: usize = 16 << 10;
 
 /// The size from which one read or write of a connection counts as a bulk transfer.
 const BULK_BYTES: usize = MESSAGE_BYTES / 4;
@@ -70,8 +74,8 @@ pub(crate) enum Sign {
     Asked,
     /// A message of a round has arrived. Its answer has yet to be sent.
     RoundMessage,
-    /// That message is a part of a long round, whose sender waits for a request for the rest.
-    Part(Part),
+    /// That message is a part of a long round, with its speed and its main writer.
+    Part(Speed, Option<ShortId>),
     /// This node's ping or round has got an answer, after this time.
     Answered(Duration),
     /// The peer has shown that it receives.
@@ -111,12 +115,11 @@ struct StartedRound {
     number: u64,
 }
 
-/// The times of the first byte that has arrived and of the last one, and the number of bytes.
+/// The times of the first byte that has arrived, and of the last one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Received {
     pub(crate) first_at: Duration,
     pub(crate) last_at: Duration,
-    pub(crate) bytes: u64,
 }
 
 /// An open connection. Other parts of the engine only ever get a shared reference to it.
@@ -391,6 +394,10 @@ impl Link {
     pub(super) fn ping(&mut self, now: Duration) {
         if let Some(pusher) = self.endpoint.pusher_mut() {
             pusher.ping();
+            // A closing peer waits for a paused round only while it hears from its receiver.
+            if self.is_paused {
+                pusher.show_life();
+            }
         }
         self.ask(now);
     }
@@ -419,8 +426,7 @@ impl Link {
         let (arrivals, result) = self.endpoint.receive(bytes);
         self.bytes_since_send += bytes.len();
         let first_at = self.received.map_or(now, |received| received.first_at);
-        let total = self.received.map_or(0, |received| received.bytes) + bytes.len() as u64;
-        self.received = Some(Received { first_at, last_at: now, bytes: total });
+        self.received = Some(Received { first_at, last_at: now });
         self.inflow.on_bytes(bytes.len(), now);
         if !arrivals.has_message || bytes.len() >= BULK_BYTES {
             self.bulk_at = now;
@@ -567,9 +573,9 @@ impl Link {
         }
         if arrivals.has_part
             && !has_round_ended
-            && let Some(part) = self.inflow.part()
+            && let Some(speed) = self.inflow.speed()
         {
-            tell(Sign::Part(part));
+            tell(Sign::Part(speed, arrivals.bulk.map(|bulk| bulk.writer)));
         }
 
         // Any program can listen on a local port, and must not keep this node from its seeds.
@@ -598,6 +604,9 @@ impl Link {
         let mut bytes = self.endpoint.transmit()?;
         if bytes.len() >= BULK_BYTES {
             self.bulk_pushed_at = Some(now);
+        }
+        if round.len() >= FIRST_PART_BYTES / 2 {
+            self.bulk_at = now;
         }
         if !round.is_empty() {
             self.message_at = now;
