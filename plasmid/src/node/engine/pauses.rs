@@ -152,3 +152,24 @@ impl Pauses {
         (QUEUED..MAX_REPAIR_DELAY).contains(&age)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_round_resumes_when_it_is_twice_as_fast_as_its_rival_or_has_paused_for_long() {
+        let second = Duration::from_secs(1);
+        let speed = Speed { bytes: 100_000, time: second };
+        for (rival_bytes, seconds) in [(200_000, 14), (1_000_000, 30), (100_000_000, 47)] {
+            let race = Race {
+                started_at: 10 * second,
+                writer: 1,
+                rival_bytes,
+                speed,
+                part_at: 15 * second,
+            };
+            assert_eq!(race.resumes_at(), seconds * second);
+        }
+    }
+}

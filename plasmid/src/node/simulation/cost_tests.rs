@@ -354,6 +354,12 @@ fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
     close_beside_a_backlog(1_802_705_890);
 }
 
+#[test]
+fn paused_connections_do_not_time_out_on_a_crowded_link() {
+    // Sixty connections list 23,000 keys. Each timeout would start that again.
+    assert!(close_beside_a_backlog(5_059) < 8.0);
+}
+
 /// Returns the number of copies that the link has carried.
 fn close_beside_a_backlog(seed: u64) -> f64 {
     let life = Life { is_upload: true, kind: Kind::Shared, ..Life::random(seed) };
@@ -421,7 +427,7 @@ fn a_node_that_departs_keeps_pushing_its_backlog_to_its_relay() {
 }
 
 #[test]
-fn a_round_goes_on_beside_a_backlog_if_it_is_clearly_faster() {
+fn a_close_goes_around_a_slow_relay_at_the_speed_of_the_other_peers() {
     let mut cluster = Cluster::switched_off(4, 1, 1);
     cluster.nodes[3].port = None;
     cluster.nodes[3].place.zone = Some("office".into());

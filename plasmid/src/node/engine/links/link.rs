@@ -342,7 +342,9 @@ impl Link {
         let answer_by = if self.is_waiting { self.asked_at + GIVE_UP } else { Duration::MAX };
         // Add the time to send the last message. Only a fast link gets one above the usual size.
         let draining = TICK * self.message_len.min(MESSAGE_BYTES) as u32 / MIN_SPEED as u32;
-        self.deadline.min(answer_by).max(self.message_at + draining + GIVE_UP)
+        let deadline = self.deadline.min(answer_by).max(self.message_at + draining + GIVE_UP);
+        // A paused connection carries only pings, which cross a full link in both directions.
+        if self.is_paused { deadline.saturating_add(2 * GIVE_UP) } else { deadline }
     }
 
     /// Gives the peer more time, because this process has not run.
