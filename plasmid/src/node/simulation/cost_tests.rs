@@ -520,6 +520,24 @@ fn a_script_that_closes_before_its_first_round_delivers_its_backlog() {
 }
 
 #[test]
+fn a_close_waits_for_the_round_that_follows_a_partition() {
+    for kind in [Kind::Shared, Kind::Broadcast] {
+        let mut run = Run::new(Life { centre: 2, kind, ..UPLINK }, 1);
+        run.cluster.network.cut_off(&[2]);
+        run.cluster.advance(30 * SECOND);
+        run.write(2, 200);
+        run.cluster.network.heal();
+        let before = run.carried();
+        while run.carried() < before + 100_000 {
+            run.cluster.advance(STEP);
+        }
+        // The node still shows its peers as failed.
+        assert_eq!(run.cluster.close_node(2).1, [""; 0], "{kind:?}");
+        assert!(run.carried() - before > run.needed() * 9 / 10, "{kind:?}");
+    }
+}
+
+#[test]
 fn a_close_waits_for_a_receipt_that_is_behind_a_backlog() {
     for centre in 1..=3 {
         let mut run = Run::new(Life { centre, rate: 50_000, ..BRANCH }, 1);

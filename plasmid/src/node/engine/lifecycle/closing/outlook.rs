@@ -78,14 +78,15 @@ impl Outlook {
             host.unexpired_write_count().saturating_sub(received)
         })?;
 
+        // After a partition, a member stays failed until the long round with it has ended.
+        let is_returning = |link: &Link| link.rounds() == 0 && !cx.health.is_late(link.id);
+        let is_alone = cx.host.read(plasmid_core::Host::others_alive)? == 0
+            && !member_links(cx).any(is_returning);
         let peers = if survivor.is_none() {
             let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
             let is_asked = |link: &Link| unreceived > 0 || view.receipts.is_asking(link.id);
             if timely.any(is_asked) { PeerOutlook::Parting } else { PeerOutlook::Gone }
-        } else if is_confirmed
-            || unanswered.is_empty() && !objections.is_empty()
-            || cx.host.read(plasmid_core::Host::others_alive)? == 0
-        {
+        } else if is_confirmed || unanswered.is_empty() && !objections.is_empty() || is_alone {
             if missing_machines > 0 { PeerOutlook::AnsweredNearby } else { PeerOutlook::Answered }
         } else {
             PeerOutlook::Silent
