@@ -853,8 +853,8 @@ impl Engine {
         let had_backlog = self.links.get(id).is_some_and(Link::has_more);
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
-            // The routes carry a new backlog too, and a round gives way to them. But a peer that has
-            // just left the routes relies on the rest of its pushes.
+            // The routes carry a new backlog too, and a round gives way to them. But a peer that
+            // has just left the routes relies on the rest of its pushes.
             if !had_backlog && !self.layout.uses(peer) {
                 self.links.drop_backlog(id)?;
             }

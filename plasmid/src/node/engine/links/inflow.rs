@@ -1,4 +1,4 @@
-//! Measures for how long a connection has been busy with the changes of its peer, and at what speed.
+//! Measures for how long the changes of a peer have kept its connection busy, and their speed.
 
 use std::time::Duration;
 
