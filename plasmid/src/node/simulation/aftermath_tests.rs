@@ -132,13 +132,20 @@ fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
 
 #[test]
 fn a_frozen_watcher_does_not_hide_a_kill() {
-    with_seeds(8, |seed| {
-        let mut cluster = star(10, 3, 10, seed);
-        cluster.pause(1, 20 * SECOND);
-        cluster.exit(3);
-        cluster.advance(3 * SECOND);
-        assert_eq!([0, 2].map(|at| cluster.member_state(at, 3)), [Some(MemberState::Failed); 2]);
-    });
+    with_seeds(8, kill_beside_a_frozen_watcher);
+}
+
+#[test]
+fn a_watcher_reports_a_killed_member_that_it_is_about_to_let_go() {
+    kill_beside_a_frozen_watcher(158_180_100);
+}
+
+fn kill_beside_a_frozen_watcher(seed: u64) {
+    let mut cluster = star(10, 3, 10, seed);
+    cluster.pause(1, 20 * SECOND);
+    cluster.exit(3);
+    cluster.advance(3 * SECOND);
+    assert_eq!([0, 2].map(|at| cluster.member_state(at, 3)), [Some(MemberState::Failed); 2]);
 }
 
 #[test]

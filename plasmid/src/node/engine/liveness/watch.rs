@@ -184,15 +184,18 @@ impl WatchedMembers {
                 self.candidates.insert(tag, since);
             }
         }
-        self.drop_bypassed(roster);
+        self.drop_bypassed(facts, roster);
         self.find_watchers(facts, suspicions, cx);
         chain
     }
 
-    fn drop_bypassed(&mut self, roster: &Roster) {
+    /// Lets the members go that others cover. A lost one stays until this node has reported it.
+    fn drop_bypassed(&mut self, facts: &Facts, roster: &Roster) {
         if self.watched.len() > SUCCESSORS {
             for tag in cards::bypassed(roster, self.members()).into_iter().rev() {
-                if self.watched.len() > SUCCESSORS && !self.successors.contains(&tag) {
+                let must_stay =
+                    self.successors.contains(&tag) || facts.losses.of(tag).loss.is_some();
+                if self.watched.len() > SUCCESSORS && !must_stay {
                     self.watched.remove(&tag);
                 }
             }
