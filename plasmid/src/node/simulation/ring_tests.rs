@@ -3,6 +3,9 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use plasmid_core::Filter;
+
+use crate::error::Error;
 use crate::node::engine::io::{EngineEvent, Setback};
 use crate::node::seeds::Seed;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
@@ -191,6 +194,28 @@ fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_wri
     [0, 1].into_iter().for_each(|at| cluster.exit(at));
     cluster.advance(20 * SECOND);
     assert!(cluster.has_flag(2, "last"));
+}
+
+/// With real threads, any other change could use up the signal that the reader has asked for.
+#[test]
+fn a_poll_for_news_finds_the_last_write_of_a_sibling() -> Result<(), Error> {
+    let cluster = machine(2, 1, |_| {});
+    let writer = cluster.host(0).expect("a running node");
+    let reader = cluster.host(1).expect("a running node");
+    let news = reader.news()?;
+    news.wait(Some(Duration::ZERO))?;
+    for is_shared in [false, true] {
+        reader.changes(None, usize::MAX, Filter::default())?;
+        assert!(!news.wait(Some(Duration::ZERO))?);
+        if is_shared {
+            writer.shared().set("key", "value")?;
+        } else {
+            writer.set("key", "value")?;
+        }
+        assert!(!has_pulled(&cluster, 1));
+        assert!(news.wait(Some(Duration::ZERO))?);
+    }
+    Ok(())
 }
 
 #[test]

@@ -55,18 +55,16 @@ fn siblings(name: &str) -> Result<[Node; 2], Error> {
 fn each_kind_of_read_has_the_last_write_of_a_sibling() -> Result<(), Error> {
     let [a, b] = siblings("fresh-reads")?;
     let (writer, reader) = (a.host(), b.host());
-    let (view, news) = (reader.shared().live("key")?, reader.news()?);
+    let view = reader.shared().live("key")?;
     let mut cursor = reader.changes(None, usize::MAX, Filter::default())?.cursor;
     for number in 0..400 {
         let value = Some(number.to_string().into_bytes());
-        news.wait(Some(Duration::ZERO))?;
         writer.set("key", number.to_string())?;
         writer.shared().set("key", number.to_string())?;
-        match number % 4 {
+        match number % 3 {
             0 => assert_eq!(reader.get_from("a", "key")?, value),
             1 => assert_eq!(reader.shared().get("key")?, value),
-            2 => assert_eq!(view.get("key")?, value),
-            _ => assert!(news.wait(Some(Duration::ZERO))?),
+            _ => assert_eq!(view.get("key")?, value),
         }
         writer.shared().delete("key")?;
         let page = reader.changes(Some(&cursor), usize::MAX, Filter::default())?;
