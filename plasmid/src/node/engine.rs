@@ -51,6 +51,7 @@ mod receipts;
 mod refusals;
 mod repairs;
 mod rounds;
+mod setup;
 mod siblings;
 pub(crate) mod storage;
 #[cfg(test)]
@@ -58,20 +59,16 @@ mod tests;
 mod times;
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
 use std::time::Duration;
 
-use fastrand::Rng;
 use plasmid_core::internal::{Control, Invitation, Warning, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::mapped::Mapped;
-use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
-use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::freshness::Freshness;
@@ -91,53 +88,13 @@ use crate::node::engine::pushes::Pushes;
 use crate::node::engine::receipts::ReceiptService;
 use crate::node::engine::repairs::Repairs;
 use crate::node::engine::rounds::Rounds;
+pub(crate) use crate::node::engine::setup::{Purpose, Setup};
 use crate::node::engine::siblings::Siblings;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{BACKLOG, CALL, PROBE, TICK};
 use crate::node::memory::Memory;
-use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
 use crate::node::status::Status;
-
-/// Why a node joins its cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    Member,
-    /// The node is a *visitor*: it uses the cluster's state, but never becomes a member.
-    Visit,
-    /// The node is a visitor that asks members to store its writes on disk.
-    Delivery,
-}
-
-/// The options of an engine.
-#[derive(Debug)]
-pub(crate) struct Setup {
-    pub(crate) purpose: Purpose,
-    pub(crate) place: Place,
-    pub(crate) own_addresses: OwnAddresses,
-    /// The port on which the node listens.
-    pub(crate) port: Option<u16>,
-    /// Whether the node has taken the first free port, and other machines can reach its ports.
-    pub(crate) can_borrow: bool,
-    /// The port, if the program has named it.
-    pub(crate) named_port: Option<u16>,
-    pub(crate) seeds: Vec<Seed>,
-    /// The loopback addresses at which other nodes on this machine may listen.
-    pub(crate) local_ports: Vec<SocketAddr>,
-    /// The addresses of the members that an earlier process knew.
-    pub(crate) former: Vec<SocketAddr>,
-    pub(crate) storage: Storage,
-    /// The problems that opening the data directory has found.
-    pub(crate) data_problems: Vec<String>,
-    /// The node's default id, which it may change once after a conflict. `None` if the program
-    /// chose the id.
-    pub(crate) generated_id: Option<Vec<u8>>,
-    /// The option `failure_timeout`, if it is not the default.
-    pub(crate) failure_timeout: Option<Duration>,
-    /// The maximum number of connections that other processes have opened.
-    pub(crate) max_inbound: usize,
-    pub(crate) rng: Rng,
-}
 
 /// A node without its sockets and threads. Durations are the [uptime](Now::uptime) of the node.
 pub(crate) struct Engine {
