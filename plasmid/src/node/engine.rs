@@ -285,7 +285,6 @@ impl Engine {
                     return self.finish(ending);
                 }
                 self.discovery.on_closing();
-                self.pauses.on_closing();
             }
         }
         self.dispatch()

@@ -6,6 +6,7 @@
 
 mod address_tests;
 mod aftermath_tests;
+mod backlog_closing_tests;
 mod basic_tests;
 mod bottleneck;
 mod checks;
@@ -39,6 +40,7 @@ mod ready_tests;
 mod ring_tests;
 mod scripts;
 mod site;
+mod slow_link;
 mod storage_model;
 mod storage_search;
 mod storage_tests;

@@ -9,11 +9,12 @@
 //! in time. So only a round with a *rival* pauses: changes of the same writer that come by another
 //! way. The receiver then keeps back its request for the next part, until one of these holds:
 //!
-//! * The backlog has ended, or has lasted [`MAX_REPAIR_DELAY`].
+//! * The backlog has ended, or has lasted [`MAX_REPAIR_DELAY`]. One round of each writer then
+//!   resumes, and the others wait for it.
 //! * The last part has come [`ADVANTAGE`] times as fast as the rival, since the first pause.
 //! * The pause has lasted [`MAX_PAUSE`] times as long as that part.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plasmid_core::wire::ShortId;
@@ -60,7 +61,6 @@ pub(super) struct Pauses {
     races: BTreeMap<LinkId, Race>,
     /// When many new changes of a writer have last come on a connection, or else through the ring.
     arrived_at: BTreeMap<(ShortId, Option<LinkId>), Duration>,
-    is_closing: bool,
     next_at: Duration,
 }
 
@@ -87,7 +87,7 @@ impl Pauses {
         let has_rival = self.arrived_at.keys().any(|it| it.0 == writer && it.1 != Some(link.id));
         // Only a peer that answers pings can keep a paused connection alive.
         let can_pause = !link.ends.is_local() && link.has_controls();
-        if !has_rival || !can_pause || !self.must_yield(link, layout, cx) {
+        if !has_rival || !can_pause || !must_yield(link, layout, cx) {
             return;
         }
         let started_at = earlier.map_or(cx.now, |race| race.started_at);
@@ -114,12 +114,6 @@ impl Pauses {
         self.races.remove(&link);
     }
 
-    /// Ends all pauses for good. The requests of a closing node can carry its last writes.
-    pub(super) const fn on_closing(&mut self) {
-        self.is_closing = true;
-        self.next_at = Duration::ZERO;
-    }
-
     /// Forgets old rivals, and keeps both ends of each paused round from giving up its connection.
     pub(super) fn on_tick(&mut self, cx: &mut Context) {
         self.arrived_at.retain(|_, at| cx.now < *at + TOO_SLOW);
@@ -130,27 +124,33 @@ impl Pauses {
     /// Ends the pauses that are over.
     pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) {
         let mut deadline = Deadline::after(cx.now);
-        for (id, race) in &self.races {
-            let Some(link) = cx.links.get(*id).filter(|it| it.is_paused()) else { continue };
-            if !self.must_yield(link, layout, cx) || deadline.is_due(race.resumes_at()) {
-                cx.ask(Command::Resume(*id));
+        let links = cx.links;
+        let races = self.races.iter().filter_map(|(id, race)| Some((links.get(*id)?, race)));
+        let (paused, running): (Vec<_>, Vec<_>) = races.partition(|(link, _)| link.is_paused());
+        // Rounds that resume together would all fetch the same part, so they take turns.
+        let mut busy_writers = BTreeSet::from_iter(running.iter().map(|(_, race)| race.writer));
+        for (link, race) in paused {
+            let must_wait = busy_writers.contains(&race.writer) || must_yield(link, layout, cx);
+            if !must_wait || deadline.is_due(race.resumes_at()) {
+                busy_writers.insert(race.writer);
+                cx.ask(Command::Resume(link.id));
             }
         }
         self.next_at = deadline.next_at;
     }
+}
 
-    /// Whether a backlog arrives beside the round on `link`, or at this node's relay.
-    fn must_yield(&self, link: &Link, layout: &Layout, cx: &Context) -> bool {
-        // A new node fetches its state on one connection anyway.
-        if !cx.phase.is_settled() || self.is_closing {
-            return false;
-        }
-        let relay = layout.relay_link().and_then(|id| cx.links.get(id));
-        let relay_lag = Duration::from_millis(relay.map_or(0, |it| it.peer_backlog().lag_ms));
-        let others = cx.links.iter().filter(|other| other.id != link.id);
-        let age = others.map(|other| other.transfer_age(cx.now)).fold(relay_lag, Duration::max);
-        (QUEUED..MAX_REPAIR_DELAY).contains(&age)
+/// Whether a backlog arrives beside the round on `link`, or at this node's relay.
+fn must_yield(link: &Link, layout: &Layout, cx: &Context) -> bool {
+    // A new node fetches its state on one connection anyway.
+    if !cx.phase.is_settled() {
+        return false;
     }
+    let relay = layout.relay_link().and_then(|id| cx.links.get(id));
+    let relay_lag = Duration::from_millis(relay.map_or(0, |it| it.peer_backlog().lag_ms));
+    let others = cx.links.iter().filter(|other| other.id != link.id);
+    let age = others.map(|other| other.transfer_age(cx.now)).fold(relay_lag, Duration::max);
+    (QUEUED..MAX_REPAIR_DELAY).contains(&age)
 }
 
 #[cfg(test)]

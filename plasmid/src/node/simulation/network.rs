@@ -41,6 +41,8 @@ pub(super) struct Machine {
     pub(super) is_behind_nat: bool,
     /// The extra latency of packets from or to the machine.
     pub(super) lag: Duration,
+    /// A slow link that only the packets from this machine cross, in place of that into a zone.
+    pub(super) uplink: Option<Bottleneck>,
     /// The share of its packets that get lost, in percent.
     pub(super) loss: u8,
     /// Whether its path drops all packets above [`MTU`].
@@ -100,6 +102,7 @@ impl Network {
             has_firewall: false,
             is_behind_nat: false,
             lag: Duration::ZERO,
+            uplink: None,
             loss: 0,
             drops_large: false,
             clock_error: 0,
@@ -164,6 +167,9 @@ impl Network {
 
     /// The slow link that the packets from one machine to another cross, if any.
     pub(super) fn bottleneck(&mut self, from: usize, to: usize) -> Option<&mut Bottleneck> {
+        if from != to && self.machines[from].uplink.is_some() {
+            return self.machines[from].uplink.as_mut();
+        }
         let zone = self.machines[to].zone;
         if self.machines[from].zone == zone { None } else { self.bottlenecks.get_mut(zone) }
     }
