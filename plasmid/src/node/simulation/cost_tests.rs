@@ -114,6 +114,29 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
     });
 }
 
+#[test]
+fn the_sender_of_a_paused_round_is_not_behind() {
+    with_seeds(2, |seed| {
+        let life = Life { centre: 4, office: 3, has_zones: true, rate: 250_000, ..BRANCH };
+        let mut run = Run::new(life, seed);
+        let writer = run.random_writer();
+        run.write(writer, 1_400);
+        run.cluster.advance(2 * SECOND);
+        let mut waits = Vec::new();
+        for at in run.readers.clone() {
+            run.cluster.write_flag(at, &at.to_string(), 8);
+            let host = run.cluster.host(at).expect("a running node");
+            waits.push(host.begin_wait_stored_by(Quorum::default().all_peers()));
+            run.cluster.wake(at);
+        }
+        for _ in 0..30 {
+            run.cluster.advance(SECOND);
+            let behind = Vec::from_iter(run.writers.iter().map(|at| run.behind(*at)));
+            assert!(behind.iter().all(|time| *time < 5 * SECOND), "{behind:?}");
+        }
+    });
+}
+
 /// The office sees the job's connections close before it can read the news of its departure.
 #[test]
 fn a_job_that_ends_after_its_burst_does_not_make_a_zone_fetch_it_again() {

@@ -64,6 +64,11 @@ impl Inflow {
         self.ends_at = Some(Duration::ZERO);
     }
 
+    /// Stops counting the wait for the next message of a round, because the peer keeps that back.
+    pub(super) const fn on_peer_pause(&mut self) {
+        self.is_fetching = false;
+    }
+
     /// Records what a read has brought, and returns the age of its transfer. `has_more`: the peer
     /// has said that it has more to push. `is_in_round`: a round goes on after this read.
     pub(super) fn on_read(

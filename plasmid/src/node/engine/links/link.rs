@@ -498,6 +498,10 @@ impl Link {
         if self.is_proven && is_pinged {
             tell(Sign::Pinged);
         }
+        // A peer that has paused a round pings once a tick, in place of its next message.
+        if is_pinged && self.message_at + TICK <= now {
+            self.inflow.on_peer_pause();
+        }
 
         let is_done = self.rounds() > rounds;
         let has_ended = is_done || arrivals.is_cut;
