@@ -387,6 +387,7 @@ impl Engine {
         if let Some(pause) = self.health.on_wake(self.turn_at, now) {
             self.links.on_paused(pause, self.now);
             self.liveness.on_paused(pause, context!(self));
+            self.closing.on_paused(pause);
         }
         if self.health.local().is_impaired(self.now) != was_impaired {
             self.membership.scan_now();

@@ -181,6 +181,22 @@ fn count_messages(mut inbox: Messages) -> (usize, bool) {
 }
 
 #[test]
+fn a_closing_node_that_was_paused_goes_on_with_its_upload() {
+    for after_ms in [100, 1_999, 11_000] {
+        for pause in [3_500 * MS, 20 * SECOND] {
+            let mut run = Run::new(Life { centre: 1, rate: 50_000, ..UPLINK }, 1);
+            run.write(1, 400);
+            run.cluster.stop(1);
+            run.cluster.advance(after_ms * MS);
+            run.cluster.pause(1, pause);
+            run.cluster.advance(pause);
+            assert_eq!(run.cluster.wait_closed(&[1]), [""; 0], "{after_ms} {pause:?}");
+            assert!((1..=400).all(|key| run.cluster.has_flag(0, &key.to_string())));
+        }
+    }
+}
+
+#[test]
 fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
     for kind in [Kind::Shared, Kind::Broadcast] {
         for closes in [true, false] {

@@ -102,6 +102,16 @@ impl Closing {
         Ok(None)
     }
 
+    /// Leaves a pause of this process out of the wait, unless the program has set its time.
+    pub(crate) fn on_paused(&mut self, pause: Duration) {
+        if self.timeout.is_none()
+            && let ClosingState::HandingOver(wait) = &mut self.state
+        {
+            wait.started_at += pause;
+            wait.patience.postpone(pause);
+        }
+    }
+
     /// Takes the next step. Returns how closing has gone, once it is done.
     pub(crate) fn poll(
         &mut self,

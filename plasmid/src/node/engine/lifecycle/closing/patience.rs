@@ -37,6 +37,12 @@ impl Patience {
         self.started_at + self.time <= now
     }
 
+    /// Leaves out a pause of this process.
+    pub(super) fn postpone(&mut self, pause: Duration) {
+        self.started_at += pause;
+        self.moved_at = self.moved_at.map(|at| at + pause);
+    }
+
     /// Notes the transfers. Their connections can break before the time is over.
     pub(super) fn observe(&mut self, receipts: &ReceiptService, cx: &Context) {
         for link in cx.links.iter() {
