@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::{MessageKind, Status};
+use plasmid_core::{MemberState, MessageKind, Status};
 
 use crate::features::messages::Messages;
 use crate::node::simulation::bottleneck::Bottleneck;
@@ -10,6 +10,7 @@ use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::slow_link::{BRANCH, Kind, Life, Run, STEP};
 use crate::node::simulation::tcp::Cluster;
 use crate::receipts::quorum::Quorum;
+use crate::sys::fake_disk::FakeDisk;
 
 /// An office with a zone of its own writes behind an uplink of 800 kbit/s.
 const UPLINK: Life = Life { has_zones: true, is_upload: true, rate: 100_000, ..BRANCH };
@@ -178,6 +179,36 @@ fn count_messages(mut inbox: Messages) -> (usize, bool) {
     let items = Vec::from_iter(std::iter::from_fn(|| inbox.try_next().expect("an open host")));
     let messages = items.iter().filter(|it| it.kind() == MessageKind::Message).count();
     (messages, messages < items.len())
+}
+
+#[test]
+fn the_last_gateway_of_a_site_passes_on_the_messages_of_its_closed_neighbours() {
+    let life = Life { office: 4, kind: Kind::Broadcast, rate: 250_000, ..UPLINK };
+    let mut run = Run::new(life, 1);
+    let inbox = run.cluster.host(0).expect("a running node").messages("").expect("an open host");
+    let mut office = run.writers.clone();
+    // The oldest node is the gateway, and closes last.
+    office.sort_by_key(|at| run.cluster.nodes[*at].process.as_ref().map(|it| it.started_at));
+    run.write(office[3], 300);
+    for &at in office.iter().rev() {
+        assert_eq!(run.cluster.close_node(at).1, [""; 0]);
+    }
+    run.cluster.advance(5 * SECOND);
+    assert_eq!(count_messages(inbox).0, 300);
+}
+
+#[test]
+fn a_durable_node_delivers_its_own_keys_before_it_stops() {
+    let mut run = Run::new(Life { kind: Kind::Own, rate: 250_000, ..UPLINK }, 1);
+    run.cluster.close_node(5);
+    run.cluster.nodes[5].disk = Some(FakeDisk::default());
+    run.cluster.start(5);
+    run.cluster.advance(10 * SECOND);
+    run.write(5, 300);
+    assert_eq!(run.cluster.close_node(5).1, [""; 0]);
+    run.cluster.advance(SECOND);
+    assert_eq!(run.cluster.member_state(0, 5), Some(MemberState::Stopped));
+    assert_eq!(run.cluster.record.accusations, []);
 }
 
 #[test]

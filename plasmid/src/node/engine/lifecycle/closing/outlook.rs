@@ -1,6 +1,8 @@
 //! Where a closing node stands: what it can expect of its peers, and what is at [`Stake`]. A peer
 //! *confirms* by answering that it holds this node's state.
 
+use std::time::Duration;
+
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
@@ -10,6 +12,7 @@ use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::receipts::ReceiptService;
+use crate::node::engine::times::LONG_HAND_OVER;
 use crate::wait::seen::{Answers, WaitSeen};
 
 /// The parts whose state closing reads.
@@ -41,7 +44,8 @@ pub(super) enum Stake {
     Nothing,
     /// The news that the node leaves, or its own keys. No connection can carry them now.
     Departure,
-    /// Shared writes with no known copy on a member that stays, or none on another machine.
+    /// Shared writes with no known copy on a member that stays, or none on another machine. Also a
+    /// backlog that no peer has confirmed. It can have own keys, and the messages of others.
     Copies,
     /// The program's messages, or its shared writes that no other node is known to have received.
     Originals,
@@ -92,9 +96,10 @@ impl Outlook {
             PeerOutlook::Silent
         };
 
+        let has_unconfirmed_backlog = confirmed == 0 && is_pushing_backlog(cx);
         let stake = if unreceived > 0 || cx.host.read(plasmid_core::Host::has_messages)? {
             Stake::Originals
-        } else if is_last_holder || missing_machines > 0 {
+        } else if is_last_holder || missing_machines > 0 || has_unconfirmed_backlog {
             Stake::Copies
         } else if (cx.has_met_peer || cx.host.read(has_own_keys)?)
             && !member_links(cx).any(|link| link.short.is_some() && link.can_send())
@@ -175,6 +180,12 @@ impl Outlook {
 
 fn member_links<'a>(cx: &Context<'a>) -> impl Iterator<Item = &'a Link> {
     cx.links.iter().filter(|link| link.member().is_some())
+}
+
+/// Whether changes wait for the connection of a member. The last ones can be in the kernel.
+fn is_pushing_backlog(cx: &Context) -> bool {
+    let is_recent = |at: Duration| cx.now < at + LONG_HAND_OVER;
+    member_links(cx).any(|link| link.has_more() || link.bulk_pushed_at.is_some_and(is_recent))
 }
 
 fn has_own_keys(host: &plasmid_core::Host) -> bool {
