@@ -543,6 +543,11 @@ impl Answer {
         self.cx.has_skipped_peer
     }
 
+    /// Whether the answer contains updates.
+    pub const fn has_updates(&self) -> bool {
+        self.cx.sent.is_some()
+    }
+
     /// Takes the updates that the received message has shown the peer of a stream to lack.
     pub fn take_lacks(&mut self) -> Vec<Lack> {
         core::mem::take(&mut self.lacks)

@@ -24,6 +24,8 @@ pub(crate) struct Delivery {
     peer: Option<Vec<u8>>,
     /// The peer's *generation* in its last message. That number orders the runs of one id.
     pub(crate) peer_generation: u64,
+    /// Whether this host's last answer in a round contains updates.
+    pub(crate) answers_with_updates: bool,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
     /// The first generation of this host's id that the peer has acknowledged as a current member.
@@ -62,6 +64,8 @@ pub(crate) struct Arrivals {
     pub(crate) has_round_news: bool,
     /// Whether a message of a round is a *part*: its sender has more updates, or a longer digest.
     pub(crate) has_part: bool,
+    /// Whether a message of a round has omitted updates that this host lacks.
+    pub(crate) has_omitted: bool,
     pub(crate) bulk: Option<Bulk>,
     /// Whether either end has cut a round short.
     pub(crate) is_cut: bool,
@@ -104,12 +108,16 @@ impl Delivery {
         if let Some(bulk) = Bulk::of(message, len) {
             self.arrivals.bulk = Some(bulk.after(self.arrivals.bulk));
         }
+        self.arrivals.has_omitted |= message.more.is_some_and(|more| more.left > 0);
         self.arrivals.has_part |= message.more.is_some_and(|more| more.from.is_some());
     }
 
     /// Records any message, given this host's answer to it.
     pub(crate) const fn note_arrival(&mut self, answer: &Answer) {
         self.arrivals.add(answer);
+        if !answer.is_for_push() {
+            self.answers_with_updates = answer.has_updates();
+        }
         self.has_skipped_now |= answer.has_skipped_peer();
     }
 

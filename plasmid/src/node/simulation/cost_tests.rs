@@ -221,6 +221,28 @@ fn a_node_is_behind_until_a_long_round_has_ended() {
 }
 
 #[test]
+fn both_sites_are_behind_while_they_exchange_the_writes_of_a_partition() {
+    // With other seeds, the count starts again when another round takes its turn.
+    for seed in [1, 7] {
+        let life = Life { centre: 3, office: 2, has_zones: true, rate: 250_000, ..BRANCH };
+        let mut run = Run::new(life, seed);
+        run.cluster.network.cut_off(&[3, 4]);
+        run.cluster.advance(9 * SECOND);
+        run.write(1, 2_000);
+        run.write(4, 2_000);
+        run.cluster.network.heal();
+        run.cluster.advance(20 * SECOND);
+        let mut least = Duration::MAX;
+        for _ in 0..15 {
+            run.cluster.advance(SECOND);
+            least = (0..5).map(|at| run.behind(at)).fold(least, Duration::min);
+        }
+        assert!(!has_converged(&run.cluster));
+        assert!(least >= 10 * SECOND, "{least:?}");
+    }
+}
+
+#[test]
 fn each_machine_gets_an_import_once() {
     for bandwidth in [100_000_000, 1_000_000] {
         let mut cluster = Cluster::switched_off(6, 2, 1).settle_in_order((0..12).step_by(2));

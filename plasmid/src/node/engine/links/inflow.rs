@@ -27,6 +27,8 @@ pub(super) struct Inflow {
     ends_at: Option<Duration>,
     /// Whether the last message of a round has brought changes, and that round goes on.
     is_fetching: bool,
+    /// Whether that message has omitted updates.
+    has_omitted: bool,
 }
 
 impl Inflow {
@@ -65,8 +67,11 @@ impl Inflow {
     }
 
     /// Stops counting the wait for the next message of a round, because the peer keeps that back.
+    /// The wait still counts if this node is known to lack updates.
     pub(super) const fn on_peer_pause(&mut self) {
-        self.is_fetching = false;
+        if !self.has_omitted {
+            self.is_fetching = false;
+        }
     }
 
     /// Records what a read has brought, and returns the age of its transfer. `has_more`: the peer
@@ -84,6 +89,7 @@ impl Inflow {
         let message_at = *self.message_at.get_or_insert(now);
         if arrivals.has_round_message {
             self.is_fetching = (arrivals.has_round_news || arrivals.has_part) && is_in_round;
+            self.has_omitted = arrivals.has_omitted;
         }
         if arrivals.has_message {
             self.message_at = None;
