@@ -285,6 +285,7 @@ impl Engine {
                     return self.finish(ending);
                 }
                 self.discovery.on_closing();
+                self.pauses.on_closing();
             }
         }
         self.dispatch()

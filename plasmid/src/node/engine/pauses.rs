@@ -13,6 +13,7 @@
 //!   resumes, and the others wait for it.
 //! * The last part has come [`ADVANTAGE`] times as fast as the rival, since the first pause.
 //! * The pause has lasted [`MAX_PAUSE`] times as long as that part.
+//! * The node is closing, and the request carries updates for the peer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -61,6 +62,7 @@ pub(super) struct Pauses {
     races: BTreeMap<LinkId, Race>,
     /// When many new changes of a writer have last come on a connection, or else through the ring.
     arrived_at: BTreeMap<(ShortId, Option<LinkId>), Duration>,
+    is_closing: bool,
     next_at: Duration,
 }
 
@@ -86,7 +88,7 @@ impl Pauses {
         let Some(writer) = writer.or(earlier.map(|race| race.writer)) else { return };
         let has_rival = self.arrived_at.keys().any(|it| it.0 == writer && it.1 != Some(link.id));
         // Only a peer that answers pings can keep a paused connection alive.
-        let can_pause = !link.ends.is_local() && link.has_controls();
+        let can_pause = !link.ends.is_local() && link.has_controls() && !self.is_urgent(link);
         if !has_rival || !can_pause || !must_yield(link, layout, cx) {
             return;
         }
@@ -114,6 +116,17 @@ impl Pauses {
         self.races.remove(&link);
     }
 
+    pub(super) const fn on_closing(&mut self) {
+        self.is_closing = true;
+        self.next_at = Duration::ZERO;
+    }
+
+    /// Whether the answer on `link` can have the last writes of a closing node. A connection
+    /// carries no pushes during its first round, so these may have no other way.
+    const fn is_urgent(&self, link: &Link) -> bool {
+        self.is_closing && link.delivery().answers_with_updates
+    }
+
     /// Forgets old rivals, and keeps both ends of each paused round from giving up its connection.
     pub(super) fn on_tick(&mut self, cx: &mut Context) {
         self.arrived_at.retain(|_, at| cx.now < *at + TOO_SLOW);
@@ -131,7 +144,7 @@ impl Pauses {
         let mut busy_writers = BTreeSet::from_iter(running.iter().map(|(_, race)| race.writer));
         for (link, race) in paused {
             let must_wait = busy_writers.contains(&race.writer) || must_yield(link, layout, cx);
-            if !must_wait || deadline.is_due(race.resumes_at()) {
+            if !must_wait || self.is_urgent(link) || deadline.is_due(race.resumes_at()) {
                 busy_writers.insert(race.writer);
                 cx.ask(Command::Resume(link.id));
             }

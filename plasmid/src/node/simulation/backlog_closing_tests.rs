@@ -7,6 +7,7 @@ use plasmid_core::{MemberState, MessageKind, Status};
 use crate::features::messages::Messages;
 use crate::node::simulation::bottleneck::Bottleneck;
 use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::network::Cut;
 use crate::node::simulation::slow_link::{BRANCH, Kind, Life, Run, STEP};
 use crate::node::simulation::tcp::Cluster;
 use crate::receipts::quorum::Quorum;
@@ -26,6 +27,7 @@ const DIGESTS: u64 = 32;
 
 /// The most bytes and time that a backlog may take, if so many `pairs` of nodes compare their
 /// states across the link. Two rounds can go on side by side, and each pair can begin another one.
+/// `further_copies` is the number of receivers that may also fetch all of it.
 fn allowance(run: &Run, pairs: usize, further_copies: usize) -> (u64, Duration) {
     let per_pair = FIRST_MESSAGES + DIGESTS * run.written as u64;
     let copy = run.needed() / run.life.copies() as u64;
@@ -100,7 +102,7 @@ fn a_node_that_closes_beside_a_download_does_not_fetch_it_from_each_peer() {
     let run = Run::new(Life { per_machine: 2, load: 0.0, burst: 12 * SECOND, ..BRANCH }, 1);
     let closer = run.readers[0];
     let copies = close_beside_all_kinds(run, 0, closer);
-    assert!(copies < 1.6, "{copies}");
+    assert!(copies < 1.8, "{copies}");
 }
 
 /// Closes the writer of a backlog, or a gateway or another node on either side of the link.
@@ -392,6 +394,46 @@ fn a_close_waits_for_the_round_that_follows_a_partition() {
         assert_eq!(run.cluster.close_node(2).1, [""; 0], "{kind:?}");
         assert!(run.carried() - before > run.needed() * 9 / 10, "{kind:?}");
     }
+}
+
+#[test]
+fn the_writes_of_a_closing_node_overtake_a_download_on_a_new_connection() {
+    let time = close_during_a_first_round(true);
+    assert!(time < 15 * SECOND, "{time:?}");
+}
+
+#[test]
+fn the_writes_of_a_closing_node_wait_for_one_copy_of_a_download_at_most() {
+    let time = close_during_a_first_round(false);
+    assert!(time < 80 * SECOND, "{time:?}");
+}
+
+/// After a partition, a node downloads for a minute. It writes meanwhile, and closes. Returns the
+/// time until its writes have arrived. With `connects_later`, most of its peers answer only then.
+fn close_during_a_first_round(connects_later: bool) -> Duration {
+    let mut run = Run::new(Life { centre: 4, has_zones: true, value_len: 10_000, ..BRANCH }, 6);
+    run.cluster.network.bottlenecks[0] = Bottleneck::new(12_000_000, 100 * MS);
+    run.cluster.network.cut_off(&[4]);
+    run.write(1, 3_000);
+    run.cluster.advance(9 * SECOND);
+    run.cluster.network.heal();
+    if connects_later {
+        for other in [0, 2, 3] {
+            run.cluster.network.cuts.extend([((4, other), Cut::Reject), ((other, 4), Cut::Reject)]);
+        }
+    }
+    let before = run.carried();
+    while run.carried() < before + 500_000 {
+        run.cluster.advance(STEP);
+    }
+    run.cluster.network.heal();
+
+    (0..100).for_each(|key| run.cluster.write_flag(4, &format!("last/{key}"), 10_000));
+    run.cluster.stop(4);
+    let start = run.cluster.now;
+    let has_all = |it: &Cluster| (0..100).all(|key| it.has_flag(0, &format!("last/{key}")));
+    assert!(run.cluster.run_until(300 * SECOND, has_all));
+    run.cluster.now - start
 }
 
 #[test]
