@@ -99,7 +99,10 @@ impl Host {
         terms.set_skipped(delivery.has_skipped());
         let mut answer = self.respond(message, terms, |decoded| {
             delivery.set_peer(decoded);
-            delivery.note_transfer(decoded, message.len());
+            // Only a node uses this, and a browser should not have to download its code.
+            if cfg!(feature = "node") {
+                delivery.note_transfer(decoded, message.len());
+            }
         })?;
         delivery.note_arrival(&answer);
         // Only rounds show what the peer holds. A push answers no message of this host.
