@@ -86,9 +86,10 @@ impl Repairs {
         let is_forced = self.forced_at.take_if(|at| *at <= now).is_some() && is_lagging;
         let all = links.iter().filter_map(|link| Some((link, *self.pending.get(&link.id)?)));
         let due = all.filter(|(link, it)| is_forced || self.due_at(link, *it, is_lagging) <= now);
-        // A round with the sender of a backlog would have to wait for all of it.
+        // A round with the sender of a backlog would have to wait for all of it, on any connection.
         let order = |(link, repair): &(&Link, Repair)| {
-            (link.is_receiving(), repair.weight != Weight::Full, repair.since)
+            let is_sender = links.iter().any(|it| it.is_receiving() && it.peer() == link.peer());
+            (is_sender, repair.weight != Weight::Full, repair.since)
         };
         let (link, repair) = due.min_by_key(order)?;
         self.pending.remove(&link.id);

@@ -194,9 +194,10 @@ fn a_repair_waits_five_minutes_for_a_backlog_that_never_ends() {
 
 #[test]
 fn a_slow_member_does_not_keep_others_from_repairing_a_broken_connection() {
-    for (centre, load) in [(3, 0.2), (3, 1.5), (4, 1.5)] {
+    with_seeds(9, |seed| {
+        let (centre, load) = [(3, 0.2), (3, 1.5), (4, 1.5)][seed as usize % 3];
         let life = Life { centre, is_upload: true, value_len: 100_000, load, ..BRANCH };
-        let mut run = Run::new(life, 1);
+        let mut run = Run::new(life, seed);
         run.work(10 * SECOND);
         run.cluster.network.cuts.extend([((1, 2), Cut::Drop), ((2, 1), Cut::Drop)]);
         (0..30).for_each(|key| run.cluster.write_flag(1, &format!("lost {key}"), 10_000));
@@ -204,7 +205,7 @@ fn a_slow_member_does_not_keep_others_from_repairing_a_broken_connection() {
         run.work(15 * SECOND);
         assert!((0..30).all(|key| run.cluster.has_flag(2, &format!("lost {key}"))), "{load}");
         assert_eq!(run.cluster.record.accusations, []);
-    }
+    });
 }
 
 #[test]
