@@ -371,6 +371,7 @@ impl Engine {
         network.bytes_in += ring.bytes_in;
         network.bytes_out += ring.bytes_out;
         let behind = self.freshness.behind(self.membership.roster(), self.now);
+        let behind = behind.max(self.pauses.delay(self.now));
         let dismissed = self.links.dismissed();
         Counts { network, judgements: self.liveness.counts(), ring, behind, dismissed }
     }

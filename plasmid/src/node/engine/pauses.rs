@@ -76,6 +76,12 @@ impl Pauses {
         !self.races.is_empty()
     }
 
+    /// The longest time since the first pause of a round that is still incomplete.
+    pub(super) fn delay(&self, now: Duration) -> Duration {
+        let oldest = self.races.values().map(|race| race.started_at).min();
+        now.saturating_sub(oldest.unwrap_or(now))
+    }
+
     /// Pauses a round after a part, if it has a rival. A part without updates has no `writer`.
     pub(super) fn on_part(
         &mut self,

@@ -223,8 +223,7 @@ fn a_node_is_behind_until_a_long_round_has_ended() {
 
 #[test]
 fn both_sites_are_behind_while_they_exchange_the_writes_of_a_partition() {
-    // With other seeds, the count starts again when another round takes its turn.
-    for seed in [1, 7] {
+    with_seeds(4, |seed| {
         let life = Life { centre: 3, office: 2, has_zones: true, rate: 250_000, ..BRANCH };
         let mut run = Run::new(life, seed);
         run.cluster.network.cut_off(&[3, 4]);
@@ -240,7 +239,7 @@ fn both_sites_are_behind_while_they_exchange_the_writes_of_a_partition() {
         }
         assert!(!has_converged(&run.cluster));
         assert!(least >= 10 * SECOND, "{least:?}");
-    }
+    });
 }
 
 #[test]
