@@ -19,9 +19,6 @@ const MAX_DIGEST_GROWTH: usize = 4 << 10;
 /// A generous estimate of the size of a line in a digest, in bytes.
 const LINE_LEN: usize = 24;
 
-/// Each part of a round has this many times the space of the one before, until it fills a message.
-const PART_GROWTH: usize = 4;
-
 /// The state of a round on a stream, as the sender of updates sees it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct RoundProgress {
@@ -33,8 +30,6 @@ pub(crate) struct RoundProgress {
     in_sync: usize,
     /// The participant at which the previous message became full.
     pub(crate) truncated: Option<ShortId>,
-    /// The number of messages so far that were full before they had all updates.
-    parts: u32,
 }
 
 impl RoundProgress {
@@ -59,13 +54,7 @@ impl RoundProgress {
 
     /// Returns the progress after a message that became full at the participant `truncated`.
     pub(crate) const fn truncated_at(self, truncated: Option<ShortId>) -> Self {
-        let parts = self.parts.saturating_add(truncated.is_some() as u32);
-        RoundProgress { truncated, parts, ..self }
-    }
-
-    /// The space for the updates of the next *part*: a message that may not have room for all.
-    pub(crate) const fn part_bytes(self, first: usize) -> usize {
-        first.saturating_mul(PART_GROWTH.saturating_pow(self.parts))
+        RoundProgress { truncated, ..self }
     }
 
     /// Returns how far the reported position must stay below the first omitted participant, if the

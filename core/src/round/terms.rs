@@ -57,8 +57,8 @@ pub struct StreamTerms {
     pub(crate) offer: Features,
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
     pub(crate) message_bytes: (usize, usize),
-    /// The bytes for updates in the first message of a full round that cannot carry them all.
-    pub(crate) first_part_bytes: usize,
+    /// The bytes for updates in a *part*: a message of a full round that cannot carry them all.
+    pub(crate) part_bytes: usize,
     /// The bytes in a message for maps with perishable updates, which carry programs' broadcasts.
     pub(crate) perishable_bytes: usize,
     /// The least size of the sketch in a Syn.
@@ -88,7 +88,7 @@ impl StreamTerms {
         pushes: PushMode::Off,
         offer: Features::NONE,
         message_bytes: (0, 0),
-        first_part_bytes: usize::MAX,
+        part_bytes: usize::MAX,
         perishable_bytes: usize::MAX,
         min_cells: 0,
         asked: None,

@@ -93,11 +93,9 @@ pub(super) fn write(
     let free = free - extensions.wanted_len().min(free / 2);
     let mut bytes = free;
     // Only a full round can send its updates in several messages.
-    if cx.weight == Weight::Full
-        && let Some(progress) = progress
-    {
+    if cx.weight == Weight::Full && progress.is_some() {
         // A part is at least as long as its request, or long digests would take most of the time.
-        let part = progress.part_bytes(terms.stream.first_part_bytes).max(terms.received_len);
+        let part = terms.stream.part_bytes.max(terms.received_len);
         bytes = free.min(part).min(delta_limit(&missing, terms.stream.perishable_bytes));
     }
     let delta_budget = DeltaBudget { bytes, max_delta };

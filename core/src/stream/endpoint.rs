@@ -88,7 +88,7 @@ impl Endpoint {
         if let Some(pusher) = &self.pusher {
             terms.pushes = if pusher.is_agreed() { PushMode::Agreed } else { PushMode::Offered };
             terms.offer = pusher.offer;
-            terms.first_part_bytes = pusher.first_part_bytes;
+            terms.part_bytes = pusher.part_bytes;
             terms.perishable_bytes = pusher.backlog_bytes;
         }
         terms.offer.is_read_only = terms.is_read_only;

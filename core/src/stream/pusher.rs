@@ -64,8 +64,8 @@ pub struct Pusher {
     told: Backlog,
     peer_backlog: Backlog,
     message_bytes: usize,
-    /// The space for updates in the first message of a long round.
-    pub(crate) first_part_bytes: usize,
+    /// The space for updates in the next message of a long round.
+    pub(crate) part_bytes: usize,
     /// The space in a message of a round for the maps that carry program messages.
     pub(crate) backlog_bytes: usize,
 }
@@ -91,7 +91,7 @@ impl Pusher {
             told: Backlog::default(),
             peer_backlog: Backlog::default(),
             message_bytes: MAX_STREAM_MESSAGE,
-            first_part_bytes: usize::MAX,
+            part_bytes: usize::MAX,
             backlog_bytes: usize::MAX,
         }
     }
@@ -195,9 +195,9 @@ impl Pusher {
         self.message_bytes = bytes;
     }
 
-    /// Lets a long round start with only `bytes` of updates. Each further message has more.
-    pub const fn set_first_part_bytes(&mut self, bytes: usize) {
-        self.first_part_bytes = bytes;
+    /// Limits the bytes of updates in each message of a long round.
+    pub const fn set_part_bytes(&mut self, bytes: usize) {
+        self.part_bytes = bytes;
     }
 
     /// Limits the bytes of program messages in each message of a round, because pushes must wait

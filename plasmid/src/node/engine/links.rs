@@ -25,7 +25,7 @@ use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Action, Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
-use crate::node::engine::links::link::{CloseReason, FIRST_PART_BYTES, Hold, Link, Sign};
+use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::refusals;
 use crate::node::engine::times::{BACKLOG, CALL, Deadline};
 use crate::node::stats::Stats;
@@ -262,9 +262,6 @@ impl Links {
     fn add(&mut self, mut link: Link) {
         if let Some(pusher) = link.endpoint.pusher_mut() {
             pusher.offer_receipts(self.needs_receipts);
-            if !link.ends.is_local() {
-                pusher.set_first_part_bytes(FIRST_PART_BYTES);
-            }
         }
         self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
         self.all.insert(link.id, link);

@@ -231,9 +231,10 @@ fn a_closing_node_that_was_paused_goes_on_with_its_upload() {
 
 #[test]
 fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
-    for kind in [Kind::Shared, Kind::Broadcast] {
+    with_seeds(4, |seed| {
+        let kind = [Kind::Shared, Kind::Broadcast][seed as usize % 2];
         for closes in [true, false] {
-            let mut run = Run::new(Life { kind, rate: 500_000, ..UPLINK }, 1);
+            let mut run = Run::new(Life { kind, rate: 500_000, ..UPLINK }, seed);
             let before = run.carried();
             run.write(5, 2_000);
             if closes {
@@ -248,7 +249,7 @@ fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
             let copies = (run.carried() - before) as f64 / run.needed() as f64;
             assert!((1.0..=1.3).contains(&copies), "{copies} {kind:?} {closes}");
         }
-    }
+    });
 }
 
 #[test]

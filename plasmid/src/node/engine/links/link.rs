@@ -27,7 +27,7 @@ const MESSAGE_BYTES: usize = 256 << 10;
 
 /// A long round with another machine starts with so few updates. They are enough to show its speed,
 /// and cost little if its receiver then [pauses](crate::node::engine::pauses) it.
-pub(super) const FIRST_PART_BYTES: usize = 16 << 10;
+const FIRST_PART_BYTES: usize = 16 << 10;
 
 /// The size from which one read or write of a connection counts as a bulk transfer.
 const BULK_BYTES: usize = MESSAGE_BYTES / 4;
@@ -421,8 +421,10 @@ impl Link {
         let message_bytes = self.message_bytes(now);
         let is_new = self.rounds() == 0;
         let backlog_bytes = self.backlog_bytes(now);
+        let part_bytes = self.part_bytes(now);
         if let Some(pusher) = self.endpoint.pusher_mut() {
             pusher.set_message_bytes(message_bytes);
+            pusher.set_part_bytes(part_bytes);
             pusher.set_backlog_bytes(backlog_bytes);
         }
         let (arrivals, result) = self.endpoint.receive(bytes);
@@ -462,8 +464,16 @@ impl Link {
         if time < MOMENT || self.notice.as_ref().is_some_and(|it| it.invitation.is_some()) {
             return MESSAGE_BYTES;
         }
-        let factor = (2 * TICK).div_duration_f64(time).min(4.0);
-        MESSAGE_BYTES.max((self.message_len as f64 * factor) as usize)
+        MESSAGE_BYTES.max(self.bytes_within(2 * TICK, now))
+    }
+
+    /// The share of `message_bytes` for updates. It shrinks when the peer pauses the round. The
+    /// answer that ends a pause is outdated, so it asks for updates that have come by another way.
+    fn part_bytes(&self, now: Duration) -> usize {
+        if self.ends.is_local() {
+            return usize::MAX;
+        }
+        FIRST_PART_BYTES.max(self.bytes_within(5 * TICK, now))
     }
 
     /// The share of `message_bytes` for the messages that programs send: what the connection
@@ -472,7 +482,13 @@ impl Link {
         if self.ends.is_local() {
             return usize::MAX;
         }
-        let factor = (TICK * 3 / 5).div_duration_f64(now.saturating_sub(self.message_at)).min(4.0);
+        self.bytes_within(TICK * 3 / 5, now)
+    }
+
+    /// The size of a message that would get its answer within `time`, if the last message of the
+    /// round has got its answer `now`. It is at most four times the size of that one.
+    fn bytes_within(&self, time: Duration, now: Duration) -> usize {
+        let factor = time.div_duration_f64(now.saturating_sub(self.message_at)).min(4.0);
         (self.message_len as f64 * factor) as usize
     }
 
