@@ -128,7 +128,8 @@ impl Cluster {
     /// Sends a segment from `socket`. Returns whether the socket is full now.
     pub(super) fn send(&mut self, socket: Socket, segment: Segment) -> bool {
         let Some(connection) = self.connections.get_mut(&socket.0) else { return false };
-        let [from, to] = connection.each_ref().map(|side| self.nodes[side.at].machine);
+        let from = self.nodes[connection[socket.1].at].machine;
+        let to = self.nodes[connection[1 - socket.1].at].machine;
         let side = &mut connection[socket.1];
         let len = segment.len() as u32;
         let mut earliest = self.now + self.network.latency(from, to);
