@@ -29,6 +29,11 @@ impl Bottleneck {
         MIN_PACKET.max((f64::from(self.rate) * PACKET_TIME.as_secs_f64()) as usize)
     }
 
+    /// Whether the queue is full, so that further packets wait in their sockets.
+    pub(super) fn is_full(&self, now: Duration) -> bool {
+        self.drained_at > now + self.queue
+    }
+
     /// Records a packet that a socket has taken. Returns the time that it waits in the queue.
     pub(super) fn enqueue(&mut self, len: usize, now: Duration) -> Duration {
         let backlog = self.drained_at.saturating_sub(now);

@@ -293,11 +293,7 @@ impl Cluster {
                 let bytes = if self.network.drops_pushes { without_pushes(&bytes) } else { bytes };
                 let Some(&Some(socket)) = self.process(at).sockets.get(&id) else { return };
                 self.observe(at, socket, &bytes);
-                let Some(to) = self.receiver(socket) else { return };
-                let [from, to] = [at, to].map(|at| self.nodes[at].machine);
-                let parts = bytes.chunks(self.network.packet_len(from, to));
-                let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
-                if sent.last() == Some(true) {
+                if self.send_bytes(socket, &bytes) {
                     self.handle(at, EngineEvent::Blocked(id));
                 }
             }

@@ -125,6 +125,32 @@ impl Cluster {
         (number, 0)
     }
 
+    /// Sends bytes from `socket` in packets. Returns whether the socket is full now.
+    pub(super) fn send_bytes(&mut self, socket: Socket, mut bytes: &[u8]) -> bool {
+        let Some(connection) = self.connections.get_mut(&socket.0) else { return false };
+        let from = self.nodes[connection[socket.1].at].machine;
+        let to = self.nodes[connection[1 - socket.1].at].machine;
+        let side = &mut connection[socket.1];
+        let packet_len = self.network.packet_len(from, to);
+        // TCP fills up a packet that it has had to hold back.
+        if let Some(link) = self.network.bottleneck(from, to)
+            && link.is_full(self.now)
+            && side.segments.len() > 1
+            && let Some((_, Segment::Data(last))) = side.segments.back_mut()
+        {
+            let room = packet_len.saturating_sub(last.len());
+            let (first, rest) = bytes.split_at(room.min(bytes.len()));
+            link.enqueue(first.len(), self.now);
+            last.extend(first);
+            bytes = rest;
+        }
+        let mut is_blocked = false;
+        for packet in bytes.chunks(packet_len) {
+            is_blocked = self.send(socket, Segment::Data(packet.into()));
+        }
+        is_blocked
+    }
+
     /// Sends a segment from `socket`. Returns whether the socket is full now.
     pub(super) fn send(&mut self, socket: Socket, segment: Segment) -> bool {
         let Some(connection) = self.connections.get_mut(&socket.0) else { return false };
