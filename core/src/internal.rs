@@ -443,6 +443,11 @@ impl Stream {
         self.end.cut_rounds
     }
 
+    /// Whether only a part of a message has arrived.
+    pub const fn is_within_message(&self) -> bool {
+        self.end.is_within_message()
+    }
+
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
     /// accepts. If a full round of gossip is needed, this only records that in the [`Pusher`].
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
@@ -479,6 +484,11 @@ impl Exchange {
     /// The number of rounds that were cut short.
     pub const fn cut_rounds(&self) -> u64 {
         self.end.cut_rounds
+    }
+
+    /// Whether only a part of a message has arrived.
+    pub const fn is_within_message(&self) -> bool {
+        self.end.is_within_message()
     }
 
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`

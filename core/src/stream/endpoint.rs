@@ -95,6 +95,10 @@ impl Endpoint {
         terms
     }
 
+    pub(crate) const fn is_within_message(&self) -> bool {
+        self.inbound.is_within_frame()
+    }
+
     pub(super) fn is_finished(&self) -> bool {
         let is_over = self.completed_rounds > 0 && self.outbound.is_empty() && self.error.is_none();
         self.rounds == Rounds::One && is_over

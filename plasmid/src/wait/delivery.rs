@@ -69,6 +69,9 @@ pub(crate) struct Arrivals {
     pub(crate) bulk: Option<Bulk>,
     /// Whether either end has cut a round short.
     pub(crate) is_cut: bool,
+    /// Whether the bytes so far end within a message.
+    #[cfg(feature = "node")]
+    pub(crate) is_within_message: bool,
 }
 
 impl Arrivals {

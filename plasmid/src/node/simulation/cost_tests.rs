@@ -13,7 +13,8 @@ use crate::sys::fake_disk::FakeDisk;
 /// The bytes that each connection across the link may carry in a second, besides the changes.
 const CHATTER: u64 = 500;
 
-/// Checks that the link carries each change about once, and that the burst leaves it in time.
+/// Checks that the link carries each change about once, that the burst leaves it in time, and that
+/// the readers know how far they are behind.
 fn check_burst(life: Life, seed: u64) {
     let mut run = Run::new(life, seed);
     let start = run.cluster.now;
@@ -40,6 +41,7 @@ fn check_burst(life: Life, seed: u64) {
     assert!(copies <= 1.3, "{result}");
     assert!(time <= SECOND + life.queue + 2 * life.delay, "{result}");
     assert!(failed == 0, "{result}");
+    assert!(run.understated <= 3 * SECOND, "behind by {:?} more: {result}", run.understated);
 }
 
 #[test]
@@ -61,6 +63,50 @@ fn a_value_that_exceeds_a_push_crosses_the_link_once() {
 #[test]
 fn any_link_carries_each_change_once_and_as_fast_as_it_can() {
     with_seeds(10, |seed| check_burst(Life::random(seed), seed));
+}
+
+/// Each connection has so small a share of the link that its socket holds seconds of pushes.
+fn crowded(seed: u64) -> Life {
+    let life = Life::random(seed);
+    let rate = 100_000 + life.rate / 5;
+    let is_upload = !seed.is_multiple_of(3);
+    Life { centre: life.centre.max(4), has_zones: false, is_upload, rate, load: 0.5, ..life }
+}
+
+#[test]
+fn any_crowded_link_carries_each_change_once_and_as_fast_as_it_can() {
+    with_seeds(4, |seed| check_burst(crowded(seed), seed));
+}
+
+#[test]
+fn no_repair_fetches_the_pushes_that_wait_in_a_socket() {
+    check_burst(crowded(1_141), 1_141);
+}
+
+#[test]
+fn a_packet_that_ends_with_a_push_does_not_end_a_backlog() {
+    for seed in [2_033, 2_105] {
+        let life = crowded(seed);
+        let rate = 90_000 + life.rate / 10;
+        check_burst(
+            Life { rate, kind: Kind::Shared, value_len: 300, burst: 12 * SECOND, ..life },
+            seed,
+        );
+    }
+}
+
+#[test]
+fn a_link_that_is_full_of_the_newest_values_is_not_behind() {
+    for keys in [1, 20] {
+        let mut run = Run::new(Life { centre: 1, rate: 2_000_000, queue: 20 * MS, ..BRANCH }, 1);
+        for _ in 0..10_000 / keys {
+            (0..keys).for_each(|key| run.cluster.write_flag(0, &key.to_string(), 5_000));
+            run.cluster.perform_actions(0);
+            run.cluster.advance(MS * keys);
+            assert!(run.behind(1) < 3 * SECOND, "{keys} keys: {:?}", run.behind(1));
+        }
+        assert!(run.carried() > 19_000_000);
+    }
 }
 
 #[test]

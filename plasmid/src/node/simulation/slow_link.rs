@@ -1,6 +1,7 @@
 //! A cluster with a slow link, and programs that write across it. An *office* is a group of
 //! machines behind that link. The other machines are in the *centre*.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -102,6 +103,10 @@ pub(super) struct Run {
     pub(super) readers: Vec<usize>,
     /// The number of values that the programs have written.
     pub(super) written: usize,
+    /// The keys that some reader may lack, oldest first, each with its writer and its time.
+    in_transit: VecDeque<(String, usize, Duration)>,
+    /// The longest time by which a reader has understated how far it is behind.
+    pub(super) understated: Duration,
     /// The steady writes that are due, with a fraction.
     due: f64,
 }
@@ -123,7 +128,16 @@ impl Run {
         cluster.follow();
         let is_writer = |at: &usize| (cluster.nodes[*at].machine >= life.centre) == life.is_upload;
         let (writers, readers) = (0..cluster.nodes.len()).partition(is_writer);
-        Run { life, cluster, writers, readers, written: 0, due: 0.0 }
+        Run {
+            life,
+            cluster,
+            writers,
+            readers,
+            written: 0,
+            in_transit: VecDeque::new(),
+            understated: Duration::ZERO,
+            due: 0.0,
+        }
     }
 
     pub(super) fn write(&mut self, at: usize, count: usize) {
@@ -131,6 +145,9 @@ impl Run {
             self.written += 1;
             let key = (self.written % 60_000).to_string();
             let value = vec![0; self.life.value_len];
+            if self.life.kind != Kind::Broadcast {
+                self.in_transit.push_back((key.clone(), at, self.cluster.now));
+            }
             let host = self.cluster.host(at).expect("a running node");
             match self.life.kind {
                 Kind::Shared => host.shared().set(key, value).map(drop),
@@ -155,7 +172,29 @@ impl Run {
             let at = self.random_writer();
             self.write(at, count);
             self.cluster.advance(STEP);
+            self.compare_lags();
         }
+    }
+
+    /// Compares the age of the oldest key in transit with what the readers that lack it report.
+    fn compare_lags(&mut self) {
+        while let Some((key, writer, written_at)) = self.in_transit.front() {
+            let lacking = self.readers.iter().filter(|at| !self.has_key(**at, key, *writer));
+            if let Some(behind) = lacking.map(|at| self.behind(*at)).min() {
+                let age = self.cluster.now - *written_at;
+                self.understated = self.understated.max(age.saturating_sub(behind));
+                return;
+            }
+            self.in_transit.pop_front();
+        }
+    }
+
+    fn has_key(&self, at: usize, key: &str, writer: usize) -> bool {
+        if self.life.kind == Kind::Shared {
+            return self.cluster.has_flag(at, key);
+        }
+        let host = self.cluster.host(at).expect("a running node");
+        host.get_from(&self.cluster.nodes[writer].id, key).expect("an open host").is_some()
     }
 
     /// Lets each writer set an own and a shared flag. Returns the time until all readers have them.

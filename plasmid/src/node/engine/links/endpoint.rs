@@ -59,6 +59,13 @@ impl Endpoint {
         }
     }
 
+    const fn is_within_message(&self) -> bool {
+        match self {
+            Endpoint::Initiator(stream) => stream.stream.is_within_message(),
+            Endpoint::Responder(exchange) => exchange.exchange.is_within_message(),
+        }
+    }
+
     pub(super) const fn pusher(&self) -> Option<&Pusher> {
         match self {
             Endpoint::Initiator(stream) => stream.stream.pusher_ref(),
@@ -78,7 +85,8 @@ impl Endpoint {
             Endpoint::Initiator(it) => (it.receive(bytes), &mut it.delivery),
             Endpoint::Responder(it) => (it.receive(bytes), &mut it.delivery),
         };
-        (std::mem::take(&mut delivery.arrivals), result)
+        let arrivals = std::mem::take(&mut delivery.arrivals);
+        (Arrivals { is_within_message: self.is_within_message(), ..arrivals }, result)
     }
 
     /// Queues a push with the changes from the sources that `wants` accepts. Returns whether

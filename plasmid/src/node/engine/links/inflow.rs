@@ -1,12 +1,16 @@
 //! Measures for how long the changes of a peer have kept its connection busy, and their speed.
+//!
+//! A *transfer* lasts while more changes must come. The peer says so, but it does not count the
+//! messages that wait in its socket. TCP packs those into full packets, so they show in reads that
+//! end within a message.
 
 use std::time::Duration;
 
+use crate::node::engine::times::TICK;
 use crate::wait::delivery::Arrivals;
 
-/// The time that the last message took, divided by this number, is the longest pause within a
-/// transfer. Pauses occur on a full link, where the packets of other connections come in between.
-const PAUSE_PARTS: u32 = 4;
+/// More than the sockets of a slow connection hold.
+const SOCKET_BYTES: usize = 512 << 10;
 
 /// The speed of a message. Its first read only starts the clock, so those bytes do not count.
 #[derive(Clone, Copy, Debug, Default)]
@@ -17,8 +21,13 @@ pub(crate) struct Speed {
 
 #[derive(Debug, Default)]
 pub(super) struct Inflow {
-    /// The start of the current transfer.
+    /// The start of the current transfer, or a later time up to which all changes have arrived.
     since: Duration,
+    /// The next such time, and the bytes that have arrived after it.
+    checkpoint_at: Duration,
+    bytes_since_checkpoint: usize,
+    /// The time of the last read.
+    read_at: Duration,
     /// The time of the first bytes after the last complete message.
     message_at: Option<Duration>,
     /// What has followed those bytes. It still describes a message that has just ended.
@@ -54,6 +63,7 @@ impl Inflow {
 
     /// Measures the speed of a message, of which `len` bytes have arrived.
     pub(super) fn on_bytes(&mut self, len: usize, now: Duration) {
+        self.bytes_since_checkpoint += len;
         self.speed = match self.message_at {
             Some(at) => Speed { bytes: self.speed.bytes + len, time: now.saturating_sub(at) },
             None => Speed::default(),
@@ -83,8 +93,11 @@ impl Inflow {
         is_in_round: bool,
         now: Duration,
     ) -> Duration {
+        let wait = if self.is_open() { now.saturating_sub(self.read_at) } else { Duration::ZERO };
+        self.read_at = now;
         if self.ends_at.take().is_some_and(|at| at < now) {
             self.since = now;
+            self.set_checkpoint(now);
         }
         let message_at = *self.message_at.get_or_insert(now);
         if arrivals.has_round_message {
@@ -93,16 +106,36 @@ impl Inflow {
         }
         if arrivals.has_message {
             self.message_at = None;
-            if !has_more && !self.is_fetching {
-                self.ends_at = Some(now + now.saturating_sub(message_at) / PAUSE_PARTS);
+            let is_last = !has_more && !self.is_fetching;
+            // So many bytes cannot have waited in the sockets, so the peer has built this message
+            // after the checkpoint. A link that is full of the newest values is not behind.
+            if is_last && self.bytes_since_checkpoint > SOCKET_BYTES {
+                self.since = self.checkpoint_at;
+                self.set_checkpoint(now);
+            }
+            if is_last && !arrivals.is_within_message {
+                self.ends_at = Some(now + longest_pause(now.saturating_sub(message_at), wait));
             }
         }
         now.saturating_sub(self.since)
     }
 
+    const fn set_checkpoint(&mut self, now: Duration) {
+        self.checkpoint_at = now;
+        self.bytes_since_checkpoint = 0;
+    }
+
     /// Leaves out a pause of this process.
     pub(super) fn postpone(&mut self, pause: Duration) {
         self.since += pause;
+        self.checkpoint_at += pause;
         self.message_at = None;
     }
+}
+
+/// The longest pause within a transfer, after a message that took `time`, and whose last bytes came
+/// after `wait`. On a full link, the packets of other connections come in between.
+fn longest_pause(time: Duration, wait: Duration) -> Duration {
+    let for_next_packet = TICK.min(2 * wait);
+    for_next_packet.max(time / 4)
 }
