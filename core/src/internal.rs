@@ -558,6 +558,11 @@ impl Answer {
         self.cx.sent.is_some()
     }
 
+    /// The length of the answer before it is compressed. All limits of its size apply to that.
+    pub const fn plain_len(&self) -> usize {
+        self.cx.plain_len
+    }
+
     /// Takes the updates that the received message has shown the peer of a stream to lack.
     pub fn take_lacks(&mut self) -> Vec<Lack> {
         core::mem::take(&mut self.lacks)

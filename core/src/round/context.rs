@@ -59,6 +59,8 @@ pub(crate) struct Context {
     pub(crate) progress: Option<RoundProgress>,
     /// The version and checksum of this host's own map. Set if the answer contains any updates.
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
+    /// The length of the answer before it is compressed and sealed.
+    pub(crate) plain_len: usize,
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     pub(crate) room_needed: usize,
 }

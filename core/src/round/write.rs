@@ -134,6 +134,7 @@ pub(super) fn write(
     if has_updates {
         cx.sent = Some((view.own().max_version, view.own().log.checksum()));
     }
+    cx.plain_len = out.len();
     terms.pack(out.finish(), has_updates, cx.seed)
 }
 

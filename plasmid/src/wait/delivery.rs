@@ -26,6 +26,8 @@ pub(crate) struct Delivery {
     pub(crate) peer_generation: u64,
     /// Whether this host's last answer in a round contains updates.
     pub(crate) answers_with_updates: bool,
+    /// The length of that answer before it is compressed, or 0 if the round has ended with it.
+    pub(crate) answer_len: usize,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
     /// The first generation of this host's id that the peer has acknowledged as a current member.
@@ -120,6 +122,8 @@ impl Delivery {
         self.arrivals.add(answer);
         if !answer.is_for_push() {
             self.answers_with_updates = answer.has_updates();
+            let goes_on = answer.asks() && !answer.is_cut();
+            self.answer_len = if goes_on { answer.plain_len() } else { 0 };
         }
         self.has_skipped_now |= answer.has_skipped_peer();
     }

@@ -8,6 +8,7 @@ use crate::node::simulation::network::Cut;
 use crate::node::simulation::slow_link::{BRANCH, Kind, Life, Run};
 use crate::node::simulation::tcp::Cluster;
 use crate::receipts::quorum::Quorum;
+use crate::sys::COMPRESSION;
 use crate::sys::fake_disk::FakeDisk;
 
 /// The bytes that each connection across the link may carry in a second, besides the changes.
@@ -286,6 +287,21 @@ fn both_sites_are_behind_while_they_exchange_the_writes_of_a_partition() {
         assert!(!has_converged(&run.cluster));
         assert!(least >= 10 * SECOND, "{least:?}");
     });
+}
+
+#[test]
+fn the_parts_of_a_round_grow_on_a_far_link_with_and_without_compression() {
+    for compression in [None, COMPRESSION] {
+        let mut cluster = Cluster::switched_off(2, 1, 1);
+        cluster.nodes.iter_mut().for_each(|node| node.config.compression = compression);
+        cluster.network.delay = 100 * MS;
+        let mut cluster = cluster.settle_with([0]);
+        (0..2_000).for_each(|key| cluster.write_flag(0, &key.to_string(), 5_000));
+        cluster.start(1);
+        // That is time for about fifteen parts. Of 256 KiB each, it would need forty.
+        cluster.advance(4 * SECOND);
+        assert!((0..2_000).all(|key| cluster.has_flag(1, &key.to_string())), "{compression:?}");
+    }
 }
 
 #[test]

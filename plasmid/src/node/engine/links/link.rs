@@ -489,7 +489,7 @@ impl Link {
     /// round has got its answer `now`. It is at most four times the size of that one.
     fn bytes_within(&self, time: Duration, now: Duration) -> usize {
         let factor = time.div_duration_f64(now.saturating_sub(self.message_at)).min(4.0);
-        (self.message_len as f64 * factor) as usize
+        (self.delivery().answer_len as f64 * factor) as usize
     }
 
     /// Updates the deadline after valid `arrivals`, and passes each resulting event to `tell`.
