@@ -753,7 +753,7 @@ impl Engine {
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pauses.on_tick(cx);
         self.pushes.on_tick(routes);
-        self.freshness.on_tick();
+        self.freshness.on_tick(&self.links, self.now);
         // A node that has departed leaves the ring, which is no problem.
         let is_closing = self.closing.has_begun();
         let ring = if is_closing { None } else { self.siblings.problem(&self.layout, cx) };

@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use plasmid_core::internal::Warning;
 
+use crate::node::engine::links::Links;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::times::{LAG_STEP, TOO_SLOW};
+use crate::node::engine::times::{GIVE_UP, LAG_STEP, QUEUED, TOO_SLOW};
 
 #[derive(Debug, Default)]
 pub(super) struct Freshness {
@@ -80,7 +81,16 @@ impl Freshness {
         self.inherited = Duration::from_millis(lag_ms);
     }
 
-    pub(super) fn on_tick(&mut self) {
+    /// Forgets the backlogs that have ended. One that has stalled counts until its connection would
+    /// be given up, because TCP can wait for seconds on a full link.
+    pub(super) fn on_tick(&mut self, links: &Links, now: Duration) {
         self.previous = take(&mut self.current);
+        for link in links.iter().filter(|link| link.is_receiving()) {
+            let is_alive = link.received.is_some_and(|it| now < it.last_at + GIVE_UP);
+            let age = link.transfer_age(now);
+            if is_alive && link.peer().is_some() && age >= QUEUED {
+                self.on_backlog(link, age);
+            }
+        }
     }
 }

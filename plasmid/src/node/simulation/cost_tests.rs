@@ -130,6 +130,18 @@ fn a_link_that_stays_too_slow_makes_its_nodes_say_how_far_they_are_behind() {
 }
 
 #[test]
+fn a_node_stays_behind_while_its_backlog_stalls() {
+    let mut run = Run::new(Life { centre: 1, load: 0.0, ..BRANCH }, 1);
+    run.write(0, 2_000);
+    run.work(10 * SECOND);
+    run.cluster.network.cuts.insert((0, 1), Cut::Drop);
+    run.work(3 * SECOND);
+    run.cluster.network.heal();
+    run.work(SECOND);
+    assert!(run.understated <= 3 * SECOND, "{:?}", run.understated);
+}
+
+#[test]
 fn a_busy_node_is_not_behind() {
     let life = Life { centre: 1, rate: 1_000_000, delay: 50 * MS, value_len: 1, ..BRANCH };
     let mut run = Run::new(life, 1);
