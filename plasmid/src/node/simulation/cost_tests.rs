@@ -98,15 +98,18 @@ fn a_packet_that_ends_with_a_push_does_not_end_a_backlog() {
 
 #[test]
 fn a_link_that_is_full_of_the_newest_values_is_not_behind() {
-    for keys in [1, 20] {
-        let mut run = Run::new(Life { centre: 1, rate: 2_000_000, queue: 20 * MS, ..BRANCH }, 1);
-        for _ in 0..10_000 / keys {
-            (0..keys).for_each(|key| run.cluster.write_flag(0, &key.to_string(), 5_000));
+    for (rate, keys) in [(250_000, 1), (2_000_000, 100)] {
+        let mut run = Run::new(Life { centre: 1, rate, queue: 20 * MS, ..BRANCH }, 1);
+        // The program writes twice as much as the link carries.
+        let interval = SECOND * keys * 500 / rate;
+        let end = run.cluster.now + 10 * SECOND;
+        while run.cluster.now < end {
+            (0..keys).for_each(|key| run.cluster.write_flag(0, &key.to_string(), 1_000));
             run.cluster.perform_actions(0);
-            run.cluster.advance(MS * keys);
-            assert!(run.behind(1) < 3 * SECOND, "{keys} keys: {:?}", run.behind(1));
+            run.cluster.advance(interval);
+            assert!(run.behind(1) < SECOND, "{keys} keys: {:?}", run.behind(1));
         }
-        assert!(run.carried() > 19_000_000);
+        assert!(run.carried() > 9 * u64::from(rate));
     }
 }
 

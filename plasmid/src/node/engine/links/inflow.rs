@@ -1,16 +1,20 @@
 //! Measures for how long the changes of a peer have kept its connection busy, and their speed.
 //!
 //! A *transfer* lasts while more changes must come. The peer says so, but it does not count the
-//! messages that wait in its socket. TCP packs those into full packets, so they show in reads that
-//! end within a message.
+//! messages that wait in its socket. After a long transfer, these are its *tail*. TCP packs them
+//! into full packets, so they show in reads that end within a message.
 
 use std::time::Duration;
 
-use crate::node::engine::times::TICK;
+use crate::node::engine::times::{BACKLOG, TICK};
 use crate::wait::delivery::Arrivals;
 
-/// More than the sockets of a slow connection hold.
-const SOCKET_BYTES: usize = 512 << 10;
+/// The time that the last message took, divided by this number, is the longest pause within a
+/// transfer. Pauses occur on a full link, where the packets of other connections come in between.
+const PAUSE_PARTS: u32 = 4;
+
+/// The longest tail. That is more than the sockets of a slow connection hold.
+const MAX_TAIL_BYTES: usize = 512 << 10;
 
 /// The speed of a message. Its first read only starts the clock, so those bytes do not count.
 #[derive(Clone, Copy, Debug, Default)]
@@ -21,11 +25,10 @@ pub(crate) struct Speed {
 
 #[derive(Debug, Default)]
 pub(super) struct Inflow {
-    /// The start of the current transfer, or a later time up to which all changes have arrived.
+    /// The start of the current transfer.
     since: Duration,
-    /// The next such time, and the bytes that have arrived after it.
-    checkpoint_at: Duration,
-    bytes_since_checkpoint: usize,
+    /// The bytes of that transfer since the peer has last said that it has more.
+    tail_bytes: usize,
     /// The time of the last read.
     read_at: Duration,
     /// The time of the first bytes after the last complete message.
@@ -63,7 +66,7 @@ impl Inflow {
 
     /// Measures the speed of a message, of which `len` bytes have arrived.
     pub(super) fn on_bytes(&mut self, len: usize, now: Duration) {
-        self.bytes_since_checkpoint += len;
+        self.tail_bytes += len;
         self.speed = match self.message_at {
             Some(at) => Speed { bytes: self.speed.bytes + len, time: now.saturating_sub(at) },
             None => Speed::default(),
@@ -96,8 +99,7 @@ impl Inflow {
         let wait = if self.is_open() { now.saturating_sub(self.read_at) } else { Duration::ZERO };
         self.read_at = now;
         if self.ends_at.take().is_some_and(|at| at < now) {
-            self.since = now;
-            self.set_checkpoint(now);
+            self.restart(now);
         }
         let message_at = *self.message_at.get_or_insert(now);
         if arrivals.has_round_message {
@@ -106,36 +108,47 @@ impl Inflow {
         }
         if arrivals.has_message {
             self.message_at = None;
-            let is_last = !has_more && !self.is_fetching;
-            // So many bytes cannot have waited in the sockets, so the peer has built this message
-            // after the checkpoint. A link that is full of the newest values is not behind.
-            if is_last && self.bytes_since_checkpoint > SOCKET_BYTES {
-                self.since = self.checkpoint_at;
-                self.set_checkpoint(now);
-            }
-            if is_last && !arrivals.is_within_message {
-                self.ends_at = Some(now + longest_pause(now.saturating_sub(message_at), wait));
+            if has_more || self.is_fetching {
+                self.tail_bytes = 0;
+            } else {
+                self.on_last_message(arrivals, message_at, wait, now);
             }
         }
         now.saturating_sub(self.since)
     }
 
-    const fn set_checkpoint(&mut self, now: Duration) {
-        self.checkpoint_at = now;
-        self.bytes_since_checkpoint = 0;
+    /// Decides when the transfer ends, after a message behind which the peer has no more. That has
+    /// begun at `message_at`, and its last bytes have come after `wait`.
+    fn on_last_message(
+        &mut self,
+        arrivals: Arrivals,
+        message_at: Duration,
+        wait: Duration,
+        now: Duration,
+    ) {
+        // A link that stays full of the newest values has no backlog.
+        if self.tail_bytes > MAX_TAIL_BYTES {
+            self.restart(message_at);
+        }
+        let pause = now.saturating_sub(message_at) / PAUSE_PARTS;
+        let can_have_tail = self.since + BACKLOG <= now;
+        if !can_have_tail {
+            self.ends_at = Some(now + pause);
+        } else if !arrivals.is_within_message {
+            // A packet of the tail can end with a message by chance, so wait for the next one.
+            let for_next_packet = TICK.min(2 * wait);
+            self.ends_at = Some(now + pause.max(for_next_packet));
+        }
+    }
+
+    const fn restart(&mut self, at: Duration) {
+        self.since = at;
+        self.tail_bytes = 0;
     }
 
     /// Leaves out a pause of this process.
     pub(super) fn postpone(&mut self, pause: Duration) {
         self.since += pause;
-        self.checkpoint_at += pause;
         self.message_at = None;
     }
-}
-
-/// The longest pause within a transfer, after a message that took `time`, and whose last bytes came
-/// after `wait`. On a full link, the packets of other connections come in between.
-fn longest_pause(time: Duration, wait: Duration) -> Duration {
-    let for_next_packet = TICK.min(2 * wait);
-    for_next_packet.max(time / 4)
 }
