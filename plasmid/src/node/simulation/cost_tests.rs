@@ -98,18 +98,18 @@ fn a_packet_that_ends_with_a_push_does_not_end_a_backlog() {
 
 #[test]
 fn a_link_that_is_full_of_the_newest_values_is_not_behind() {
-    for (rate, keys) in [(250_000, 1), (2_000_000, 100)] {
-        let mut run = Run::new(Life { centre: 1, rate, queue: 20 * MS, ..BRANCH }, 1);
+    for backlog in [0, 200] {
+        let mut run = Run::new(Life { centre: 1, rate: 250_000, ..BRANCH }, 1);
+        run.write(0, backlog);
         // The program writes twice as much as the link carries.
-        let interval = SECOND * keys * 500 / rate;
-        let end = run.cluster.now + 10 * SECOND;
-        while run.cluster.now < end {
-            (0..keys).for_each(|key| run.cluster.write_flag(0, &key.to_string(), 1_000));
+        for step in 0..6_000 {
+            run.cluster.write_flag(0, "hot", 1_000);
             run.cluster.perform_actions(0);
-            run.cluster.advance(interval);
-            assert!(run.behind(1) < SECOND, "{keys} keys: {:?}", run.behind(1));
+            run.cluster.advance(2 * MS);
+            let can_be_behind = backlog > 0 && step < 5_000;
+            assert!(can_be_behind || run.behind(1) < SECOND, "{backlog}: {:?}", run.behind(1));
         }
-        assert!(run.carried() > 9 * u64::from(rate));
+        assert!(run.carried() > 2_800_000);
     }
 }
 
@@ -311,7 +311,10 @@ fn the_parts_of_a_round_grow_on_a_far_link_with_and_without_compression() {
         cluster.nodes.iter_mut().for_each(|node| node.config.compression = compression);
         cluster.network.delay = 100 * MS;
         let mut cluster = cluster.settle_with([0]);
-        (0..2_000).for_each(|key| cluster.write_flag(0, &key.to_string(), 5_000));
+        let host = cluster.host(0).expect("a running node");
+        for key in 0..2_000 {
+            host.shared().set(key.to_string(), vec![0; 5_000]).expect("space for the value");
+        }
         cluster.start(1);
         // That is time for about fifteen parts. Of 256 KiB each, it would need forty.
         cluster.advance(4 * SECOND);
