@@ -116,18 +116,25 @@ fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
 
 #[test]
 fn a_cluster_that_ends_gives_no_warning() {
-    with_seeds(15, |seed| {
-        let mut cluster = Cluster::switched_off(2, 3, seed).settle_with(0..6);
-        (0..6).for_each(|at| cluster.set_flag(at, &format!("flag-{at}")));
-        cluster.advance(SECOND / 10);
-        cluster.exit(5);
-        cluster.advance_randomly(0..2_000_000, MS / 1000);
-        for at in 0..5 {
-            cluster.stop(at);
-            cluster.advance_randomly(0..500, MS / 1000);
-        }
-        assert_eq!(cluster.wait_closed(&[0, 1, 2, 3, 4]), [""; 0]);
-    });
+    with_seeds(15, end_a_cluster);
+}
+
+#[test]
+fn the_last_gateway_confirms_the_write_of_a_sibling_that_closes_with_it() {
+    end_a_cluster(1_091_230_705);
+}
+
+fn end_a_cluster(seed: u64) {
+    let mut cluster = Cluster::switched_off(2, 3, seed).settle_with(0..6);
+    (0..6).for_each(|at| cluster.set_flag(at, &format!("flag-{at}")));
+    cluster.advance(SECOND / 10);
+    cluster.exit(5);
+    cluster.advance_randomly(0..2_000_000, MS / 1000);
+    for at in 0..5 {
+        cluster.stop(at);
+        cluster.advance_randomly(0..500, MS / 1000);
+    }
+    assert_eq!(cluster.wait_closed(&[0, 1, 2, 3, 4]), [""; 0]);
 }
 
 #[test]

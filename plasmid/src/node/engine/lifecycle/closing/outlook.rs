@@ -88,8 +88,12 @@ impl Outlook {
             && !member_links(cx).any(is_returning);
         let peers = if survivor.is_none() {
             let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
-            let is_asked = |link: &Link| unreceived > 0 || view.receipts.is_asking(link.id);
-            if timely.any(is_asked) { PeerOutlook::Parting } else { PeerOutlook::Gone }
+            // The peer may need this node's confirmation too, which a round gives to both ends.
+            let is_open = |link: &Link| {
+                let has_compared = link.delivery().decided.ticket >= seen.goal().ticket;
+                !has_compared || unreceived > 0 || view.receipts.is_asking(link.id)
+            };
+            if timely.any(is_open) { PeerOutlook::Parting } else { PeerOutlook::Gone }
         } else if is_confirmed || unanswered.is_empty() && !objections.is_empty() || is_alone {
             if missing_machines > 0 { PeerOutlook::AnsweredNearby } else { PeerOutlook::Answered }
         } else {
