@@ -380,6 +380,22 @@ fn a_script_that_closes_before_its_first_round_delivers_its_backlog() {
 }
 
 #[test]
+fn the_only_holder_hands_its_state_to_a_node_that_has_just_begun_to_join() {
+    for delay_ms in [20, 300, 750] {
+        let mut cluster = Cluster::switched_off(2, 1, 1).seeded_by(&[0]).settle_with([0]);
+        cluster.network.delay = delay_ms * MS;
+        (0..300).for_each(|key| cluster.write_flag(0, &key.to_string(), 5_000));
+        cluster.start(1);
+        let count = |it: &Cluster| (0..300).filter(|key| it.has_flag(1, &key.to_string())).count();
+        while count(&cluster) == 0 {
+            cluster.advance(10 * MS);
+        }
+        assert_eq!(cluster.close_node(0).1, [""; 0], "{delay_ms}");
+        assert_eq!(count(&cluster), 300, "{delay_ms}");
+    }
+}
+
+#[test]
 fn a_close_waits_for_the_round_that_follows_a_partition() {
     for kind in [Kind::Shared, Kind::Broadcast] {
         let mut run = Run::new(Life { centre: 2, kind, ..UPLINK }, 1);

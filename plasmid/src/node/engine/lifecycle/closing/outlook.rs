@@ -210,5 +210,11 @@ fn survivor(discovery: &Discovery, cx: &Context) -> Result<Option<String>, Error
         });
         member.map(|member| format!("'{}'", member.id().escape_ascii()))
     })?;
+    // The card of a new member comes only with the end of its first round.
+    let is_unknown =
+        |id: &&[u8]| cx.host.read(|it| it.view().participant(id).is_none()) == Ok(true);
+    let first_rounds = member_links(cx).filter(|link| link.rounds() == 0);
+    let newcomer = first_rounds.filter_map(Link::member).find(is_unknown);
+    let member = member.or(newcomer.map(|id| format!("'{}'", id.escape_ascii())));
     Ok(member.or_else(|| Some(format!("port {} of this machine", discovery.silent_port()?))))
 }
