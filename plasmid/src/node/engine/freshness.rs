@@ -32,10 +32,10 @@ struct Oldest {
 }
 
 impl Freshness {
-    /// How old this node's state may be. A node that knows no member is never behind.
+    /// How old this node's state may be. A node that knows no member expects no contact.
     pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
         if roster.members().is_empty() {
-            return Duration::ZERO;
+            return self.lag();
         }
         self.lag().max(now.saturating_sub(self.contact_at))
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::node::engine::Purpose;
+use crate::node::simulation::bottleneck::Bottleneck;
 use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::slow_link::{BRANCH, Kind, Life, Run};
@@ -267,6 +268,18 @@ fn a_slow_member_does_not_keep_others_from_repairing_a_broken_connection() {
         run.work(15 * SECOND);
         assert!((0..30).all(|key| run.cluster.has_flag(2, &format!("lost {key}"))), "{load}");
         assert_eq!(run.cluster.record.accusations, []);
+    });
+}
+
+#[test]
+fn a_new_node_is_behind_during_its_download() {
+    with_seeds(4, |seed| {
+        let mut cluster = Cluster::switched_off(2, 1, seed).seeded_by(&[0]).settle_with([0]);
+        cluster.network.machines[0].uplink = Some(Bottleneck::new(100_000, 100 * MS));
+        (0..400).for_each(|key| cluster.write_flag(0, &key.to_string(), 5_000));
+        cluster.start(1);
+        cluster.advance(5 * SECOND);
+        assert!(cluster.mailbox(1).stats().behind > 3 * SECOND);
     });
 }
 
