@@ -210,11 +210,19 @@ fn survivor(discovery: &Discovery, cx: &Context) -> Result<Option<String>, Error
         });
         member.map(|member| format!("'{}'", member.id().escape_ascii()))
     })?;
-    // The card of a new member comes only with the end of its first round.
-    let is_unknown =
-        |id: &&[u8]| cx.host.read(|it| it.view().participant(id).is_none()) == Ok(true);
-    let first_rounds = member_links(cx).filter(|link| link.rounds() == 0);
-    let newcomer = first_rounds.filter_map(Link::member).find(is_unknown);
-    let member = member.or(newcomer.map(|id| format!("'{}'", id.escape_ascii())));
+    let member = member.or(newcomer(cx)?);
     Ok(member.or_else(|| Some(format!("port {} of this machine", discovery.silent_port()?))))
+}
+
+/// Names a peer in its first round that the state does not list yet. Its card can come last.
+fn newcomer(cx: &Context) -> Result<Option<String>, Error> {
+    for link in cx.links.iter() {
+        if link.rounds() == 0
+            && let Some(id) = link.member()
+            && cx.host.read(|host| host.view().participant(id).is_none())?
+        {
+            return Ok(Some(format!("'{}'", id.escape_ascii())));
+        }
+    }
+    Ok(None)
 }
