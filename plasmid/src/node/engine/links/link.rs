@@ -473,7 +473,7 @@ impl Link {
         if self.ends.is_local() {
             return usize::MAX;
         }
-        FIRST_PART_BYTES.max(self.bytes_within(5 * TICK, now))
+        FIRST_PART_BYTES.max(self.bytes_within(8 * TICK, now))
     }
 
     /// The share of `message_bytes` for the messages that programs send: what the connection
