@@ -179,14 +179,29 @@ impl Run {
     /// Compares the age of the oldest key in transit with what the readers that lack it report.
     fn compare_lags(&mut self) {
         while let Some((key, writer, written_at)) = self.in_transit.front() {
-            let lacking = self.readers.iter().filter(|at| !self.has_key(**at, key, *writer));
-            if let Some(behind) = lacking.map(|at| self.behind(*at)).min() {
-                let age = self.cluster.now - *written_at;
-                self.understated = self.understated.max(age.saturating_sub(behind));
-                return;
+            let mut lacking = self.readers.clone();
+            lacking.retain(|at| !self.has_key(*at, key, *writer));
+            if lacking.is_empty() {
+                self.in_transit.pop_front();
+                continue;
             }
-            self.in_transit.pop_front();
+            let age = self.cluster.now - *written_at;
+            for at in lacking {
+                // Otherwise the key's push is lost, which the metric does not count.
+                if self.has_backlog(at) {
+                    self.understated = self.understated.max(age.saturating_sub(self.behind(at)));
+                }
+            }
+            return;
         }
+    }
+
+    /// Whether the link has more than a second's work for a reader's machine, or for its zone.
+    fn has_backlog(&self, at: usize) -> bool {
+        let own = self.cluster.nodes[at].machine;
+        let is_in_zone = |machine| (machine < self.life.centre) == (own < self.life.centre);
+        let is_target = |machine| machine == own || self.life.has_zones && is_in_zone(machine);
+        self.cluster.bytes_towards(is_target) > self.life.rate as usize / self.life.copies()
     }
 
     fn has_key(&self, at: usize, key: &str, writer: usize) -> bool {

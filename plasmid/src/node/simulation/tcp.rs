@@ -60,8 +60,12 @@ impl Segment {
 }
 
 impl Side {
+    fn undelivered(&self) -> usize {
+        self.segments.iter().map(|(_, segment)| segment.len()).sum()
+    }
+
     fn is_full(&self) -> bool {
-        self.segments.iter().map(|(_, segment)| segment.len()).sum::<usize>() >= BUFFER
+        self.undelivered() >= BUFFER
     }
 }
 
@@ -224,6 +228,20 @@ impl Cluster {
         let zone = |side: &Side| self.network.machines[self.nodes[side.at].machine].zone;
         let crossing = self.connections.iter().filter(|(_, [a, b])| zone(a) != zone(b));
         crossing.map(|(number, _)| *number).collect()
+    }
+
+    /// The bytes that are on their way from other zones to the machines that `is_target` accepts.
+    pub(super) fn bytes_towards(&self, is_target: impl Fn(usize) -> bool) -> usize {
+        let mut bytes = 0;
+        for number in self.between_zones() {
+            let [a, b] = &self.connections[&number];
+            for (sender, receiver) in [(a, b), (b, a)] {
+                if is_target(self.nodes[receiver.at].machine) {
+                    bytes += sender.undelivered();
+                }
+            }
+        }
+        bytes
     }
 
     /// Lets the firewall of a machine forget all its connections.
