@@ -661,7 +661,8 @@ impl Engine {
 
     /// Tells the peers for how long changes have been on their way to this node.
     fn share_lag(&mut self) {
-        self.freshness.poll(self.layout.relay_link().and_then(|id| self.links.get(id)));
+        let relay = self.layout.relay_link().and_then(|id| self.links.get(id));
+        self.freshness.poll(relay, &self.links, self.now);
         self.links.tell_lag(self.freshness.rounded_lag());
     }
 
@@ -753,7 +754,7 @@ impl Engine {
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         self.pauses.on_tick(cx);
         self.pushes.on_tick(routes);
-        self.freshness.on_tick(&self.links, self.now);
+        self.freshness.on_tick();
         // A node that has departed leaves the ring, which is no problem.
         let is_closing = self.closing.has_begun();
         let ring = if is_closing { None } else { self.siblings.problem(&self.layout, cx) };

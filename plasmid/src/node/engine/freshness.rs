@@ -75,16 +75,11 @@ impl Freshness {
         self.rounded_lag() > before
     }
 
-    /// Takes over the lag of the relay.
-    pub(super) fn poll(&mut self, relay: Option<&Link>) {
+    /// Takes over the lag of the relay, and counts the backlogs that have stalled. On a full link,
+    /// TCP can wait for seconds. So these count until their connections would be given up.
+    pub(super) fn poll(&mut self, relay: Option<&Link>, links: &Links, now: Duration) {
         let lag_ms = relay.map_or(0, |link| link.peer_backlog().lag_ms);
         self.inherited = Duration::from_millis(lag_ms);
-    }
-
-    /// Forgets the backlogs that have ended. One that has stalled counts until its connection would
-    /// be given up, because TCP can wait for seconds on a full link.
-    pub(super) fn on_tick(&mut self, links: &Links, now: Duration) {
-        self.previous = take(&mut self.current);
         for link in links.iter().filter(|link| link.is_receiving()) {
             let is_alive = link.received.is_some_and(|it| now < it.last_at + GIVE_UP);
             let age = link.transfer_age(now);
@@ -92,5 +87,9 @@ impl Freshness {
                 self.on_backlog(link, age);
             }
         }
+    }
+
+    pub(super) fn on_tick(&mut self) {
+        self.previous = take(&mut self.current);
     }
 }

@@ -135,8 +135,8 @@ fn a_link_that_stays_too_slow_makes_its_nodes_say_how_far_they_are_behind() {
 
 #[test]
 fn a_node_stays_behind_while_its_backlog_stalls() {
-    let mut run = Run::new(Life { centre: 1, load: 0.0, ..BRANCH }, 1);
-    run.write(0, 2_000);
+    let mut run = Run::new(Life { centre: 1, rate: 100_000, load: 0.0, ..BRANCH }, 1);
+    run.write(0, 500);
     run.work(10 * SECOND);
     run.cluster.network.cuts.insert((0, 1), Cut::Drop);
     run.work(3 * SECOND);

@@ -181,18 +181,16 @@ impl Run {
         while let Some((key, writer, written_at)) = self.in_transit.front() {
             let mut lacking = self.readers.clone();
             lacking.retain(|at| !self.has_key(*at, key, *writer));
-            if lacking.is_empty() {
-                self.in_transit.pop_front();
-                continue;
-            }
             let age = self.cluster.now - *written_at;
-            for at in lacking {
-                // Otherwise the key's push is lost, which the metric does not count.
-                if self.has_backlog(at) {
-                    self.understated = self.understated.max(age.saturating_sub(self.behind(at)));
-                }
+            if age > SECOND {
+                // Without a backlog, the key's push is lost. The metric does not count that.
+                lacking.retain(|at| self.has_backlog(*at));
             }
-            return;
+            if let Some(behind) = lacking.iter().map(|at| self.behind(*at)).min() {
+                self.understated = self.understated.max(age.saturating_sub(behind));
+                return;
+            }
+            self.in_transit.pop_front();
         }
     }
 
