@@ -18,6 +18,11 @@ const CHATTER: u64 = 500;
 /// Checks that the link carries each change about once, that the burst leaves it in time, and that
 /// the readers know how far they are behind.
 fn check_burst(life: Life, seed: u64) {
+    check_burst_with(life, seed, Duration::ZERO);
+}
+
+/// Like [`check_burst`], but the burst has some `extra` time.
+fn check_burst_with(life: Life, seed: u64, extra: Duration) {
     let mut run = Run::new(life, seed);
     let start = run.cluster.now;
     let before = run.carried();
@@ -26,7 +31,7 @@ fn check_burst(life: Life, seed: u64) {
     let writer = run.random_writer();
     run.write(writer, life.values_in(life.burst) as usize);
 
-    run.work(life.burst.mul_f64(1.3 / (1.0 - life.load)) + SECOND);
+    run.work(life.burst.mul_f64(1.3 / (1.0 - life.load)) + SECOND + extra);
     let time = run.time_flags();
     run.life.load = 0.0;
     run.work(5 * SECOND);
@@ -76,8 +81,13 @@ fn crowded(seed: u64) -> Life {
 }
 
 #[test]
-fn any_crowded_link_carries_each_change_once_and_as_fast_as_it_can() {
-    with_seeds(4, |seed| check_burst(crowded(seed), seed));
+fn any_crowded_link_carries_each_change_once() {
+    with_seeds(4, |seed| {
+        let life = crowded(seed);
+        // A repair that starts in the first second of a burst can fetch 128 KiB of it again.
+        let two_repairs = f64::from(2 * (128 << 10)) / (f64::from(life.rate) * (1.0 - life.load));
+        check_burst_with(life, seed, Duration::from_secs_f64(two_repairs));
+    });
 }
 
 #[test]
