@@ -32,7 +32,7 @@ struct Oldest {
 }
 
 impl Freshness {
-    /// How old this node's state may be. A node that knows no member expects no contact.
+    /// How old this node's state may be. If the node knows no member, only its lag counts.
     pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
         if roster.members().is_empty() {
             return self.lag();

@@ -72,7 +72,7 @@ fn any_link_carries_each_change_once_and_as_fast_as_it_can() {
     with_seeds(10, |seed| check_burst(Life::random(seed), seed));
 }
 
-/// Each connection has so small a share of the link that its socket holds seconds of pushes.
+/// A random life in which many connections share a slow link. Each socket holds seconds of pushes.
 fn crowded(seed: u64) -> Life {
     let life = Life::random(seed);
     let rate = 100_000 + life.rate / 5;

@@ -117,8 +117,8 @@ impl Inflow {
         now.saturating_sub(self.since)
     }
 
-    /// Decides when the transfer ends, after a message behind which the peer has no more. That has
-    /// begun at `message_at`, and its last bytes have come after `wait`.
+    /// Decides when the transfer ends, after a message that announces no further changes. That
+    /// message has begun at `message_at`. `wait` is the time between its last two reads.
     fn on_last_message(
         &mut self,
         arrivals: Arrivals,
@@ -126,7 +126,7 @@ impl Inflow {
         wait: Duration,
         now: Duration,
     ) {
-        // A link that stays full of the newest values has no backlog.
+        // The tail is over, so the age starts again. New values can keep a link full for good.
         if self.tail_bytes > MAX_TAIL_BYTES {
             self.restart(message_at);
         }

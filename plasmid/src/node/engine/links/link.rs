@@ -485,8 +485,8 @@ impl Link {
         self.bytes_within(TICK * 3 / 5, now)
     }
 
-    /// The size of a message that would get its answer within `time`, if the last message of the
-    /// round has got its answer `now`. It is at most four times the size of that one.
+    /// Scales the size of the round's last message, so that the next one takes about `time` until
+    /// its answer. The last one has got its answer `now`. The size grows at most fourfold.
     fn bytes_within(&self, time: Duration, now: Duration) -> usize {
         let factor = time.div_duration_f64(now.saturating_sub(self.message_at)).min(4.0);
         (self.delivery().answer_len as f64 * factor) as usize
