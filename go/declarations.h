@@ -769,9 +769,9 @@ plasmid_status plasmid_node_report_bytes(const plasmid_node *node,
 plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
                                           plasmid_bytes **text);
 enum { PLASMID_VERSION_MAJOR = 0 };
-enum { PLASMID_VERSION_MINOR = 1 };
-enum { PLASMID_VERSION_PATCH = 5 };
-enum { PLASMID_VERSION_NUMBER = 261 };
+enum { PLASMID_VERSION_MINOR = 2 };
+enum { PLASMID_VERSION_PATCH = 0 };
+enum { PLASMID_VERSION_NUMBER = 512 };
 const char *plasmid_version(void);
 enum { PLASMID_ABI_VERSION = 1 };
 uint32_t plasmid_abi_version(void);

@@ -232,5 +232,5 @@ func (h *Host) SetSecrets(secrets ...string) error {
 	})
 }
 
-// Version returns the version of the linked library, such as "0.1.5".
+// Version returns the version of the linked library, such as "0.2.0".
 func Version() string { return C.GoString(C.plasmid_version()) }

@@ -3528,16 +3528,16 @@ plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
 #define PLASMID_VERSION_MAJOR 0
 
 /** The minor version of this header. */
-#define PLASMID_VERSION_MINOR 1
+#define PLASMID_VERSION_MINOR 2
 
 /** The patch version of this header. */
-#define PLASMID_VERSION_PATCH 5
+#define PLASMID_VERSION_PATCH 0
 
 /** The version of this header as one number, for comparisons: 0x010203 is 1.2.3. */
-#define PLASMID_VERSION_NUMBER 261
+#define PLASMID_VERSION_NUMBER 512
 
 /**
- * Return the version of the linked library, such as `"0.1.5"`. The string is static and
+ * Return the version of the linked library, such as `"0.2.0"`. The string is static and
  * NUL-terminated.
  */
 PLASMID_API const char *plasmid_version(void);

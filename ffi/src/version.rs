@@ -6,13 +6,13 @@ use std::ffi::{CStr, c_char};
 pub const PLASMID_VERSION_MAJOR: u32 = 0;
 
 /// The minor version of this header.
-pub const PLASMID_VERSION_MINOR: u32 = 1;
+pub const PLASMID_VERSION_MINOR: u32 = 2;
 
 /// The patch version of this header.
-pub const PLASMID_VERSION_PATCH: u32 = 5;
+pub const PLASMID_VERSION_PATCH: u32 = 0;
 
 /// The version of this header as one number, for comparisons: 0x010203 is 1.2.3.
-pub const PLASMID_VERSION_NUMBER: u32 = 0x000105;
+pub const PLASMID_VERSION_NUMBER: u32 = 0x000200;
 
 /// The ABI version of this header. It increases whenever the SONAME changes. If you load the
 /// library at run time, compare this with `plasmid_abi_version()`.
@@ -41,7 +41,7 @@ const VERSION: &CStr =
         Err(_) => panic!("the version contains a NUL byte"),
     };
 
-/// Return the version of the linked library, such as `"0.1.5"`. The string is static and
+/// Return the version of the linked library, such as `"0.2.0"`. The string is static and
 /// NUL-terminated.
 #[unsafe(no_mangle)]
 pub extern "C" fn plasmid_version() -> *const c_char {

@@ -10,7 +10,7 @@ from . import archives, binaries, npm, wheels
 from .project import OUTPUT, VERSION, empty_directory, quick_build, run
 from .targets import NATIVE, select
 
-CRATES = ["plasmid-core", "plasmid", "plasmid-cli", "plasmid-ffi", "plasmid-store"]
+CRATES = ["plasmid-core", "plasmid", "plasmid-cli", "plasmid-ffi"]
 
 
 def forget_unpacked_crates() -> None:
