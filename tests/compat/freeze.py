@@ -6,13 +6,12 @@ import shutil
 import sys
 import time
 from collections.abc import Iterator
+from itertools import product
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import descriptions
 import frozen
 import releases
-import test_agent
 import test_command
 import test_stored
 from commands import run
@@ -64,23 +63,12 @@ def runs(release: Release, out: Path) -> Records:
     yield "runs", {files.name: readings[files] for files in keep_smallest(features)}
 
 
-def interfaces(release: Release, out: Path) -> Records:
-    for name, describe in descriptions.INTERFACES.items():
-        if name != "command" or release.has_command:
-            yield name, describe(release)
-
-
 def address_file(release: Release, out: Path) -> Records:
     (out / "peers").mkdir()
     with Cluster(CLUSTER, []) as nodes:
         nodes.addresses["peer"] = PEER_ADDRESS
         test_stored.leave_address_file(nodes, release, out / "peers/state")
     yield "peers", PEER_ADDRESS
-
-
-def agent(release: Release, out: Path) -> Records:
-    with TemporaryDirectory() as scratch:
-        yield "agent", test_agent.names(test_agent.use_every_route(release, CLUSTER, Path(scratch)))
 
 
 def export_file(release: Release, out: Path) -> Records:
@@ -122,9 +110,17 @@ def stubs(release: Release, out: Path) -> Records:
     shutil.rmtree(kept)
 
 
+def ledger(release: Release, out: Path) -> Records:
+    (out / "ledger").mkdir()
+    with Remote(release) as old, TemporaryDirectory() as scratch:
+        old.run("import ledger; ledger.write(*arguments)", arguments=(CLUSTER, out / "ledger"))
+        copy = shutil.copytree(out / "ledger", Path(scratch, "copy"))
+        yield "ledger", old.run("ledger.read(*arguments)", arguments=(CLUSTER, copy / "data"))
+
+
 def totals(release: Release, out: Path) -> Records:
     found = {}
-    for option, ending in [("path", "closed"), ("path", "killed"), ("data_dir", "closed")]:
+    for option, ending in product(["path", "data_dir"], ["closed", "killed"]):
         directory = out / f"totals in a {ending} {option}"
         directory.mkdir()
         with Counting(CLUSTER) as nodes:
@@ -141,13 +137,13 @@ def records(release: Release, out: Path) -> Records:
     """Write all files of a release, and yield what the checks must know about them."""
     writers = [runs]
     if not release.stored_data_only:
-        writers += [interfaces, address_file]
+        writers += [address_file]
     if release.has_command:
-        writers += [agent, export_file, directories]
+        writers += [export_file, directories]
     if release.has_lagging_files:
         writers += [lagging_files]
     if release.has_totals:
-        writers += [stubs, totals]
+        writers += [stubs, totals, ledger]
     for write in writers:
         yield from write(release, out)
     yield "time", time.time()

@@ -24,9 +24,9 @@ ENDINGS = {
 }
 
 
-def start(cluster, id, directory):
+def start(cluster, id, directory, **options):
     """Start a node. It does not listen, so only the directory connects it with the others."""
-    return plasmid.Node(cluster, id, data_dir=directory, listen="", text=False)
+    return plasmid.Node(cluster, id, data_dir=directory, listen="", text=False, **options)
 
 
 def write(cluster, directory, seed, ending):
