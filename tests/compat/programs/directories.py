@@ -24,9 +24,9 @@ ENDINGS = {
 }
 
 
-def start(cluster, id, directory, **options):
+def start(cluster, id, directory):
     """Start a node. It does not listen, so only the directory connects it with the others."""
-    return plasmid.Node(cluster, id, data_dir=directory, listen="", text=False, **options)
+    return plasmid.Node(cluster, id, data_dir=directory, listen="", text=False)
 
 
 def write(cluster, directory, seed, ending):

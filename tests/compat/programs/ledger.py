@@ -17,23 +17,25 @@ def write(cluster: str, directory: Path) -> None:
     absent.tick()
     absent.shared.update({b"deleted": b"old", b"kept": b"old"})
     (directory / "absent").write_bytes(absent.snapshot())
-    state = plasmid.DurableState(directory / "state", relaxed=True)
-    with new_host(cluster, "keeper", state=state) as keeper:
+    with (
+        new_host(cluster, "keeper", state=plasmid.DurableState(directory / "state")) as keeper,
+        start(cluster, "node", directory / "data") as node,
+    ):
         keeper.tick()
-        delete_many(absent, keeper)
+        for host in [keeper, node.host]:
+            exchange(absent, host)
+        for host in [keeper, node.host]:
+            host.shared.delete(b"deleted")
+        deleter = new_host(cluster, "deleter")
+        deleter.tick()
+        for number in range(DELETES):
+            deleter.shared[b"%d" % number] = b""
+            deleter.shared.delete(b"%d" % number)
+            if number % 10_000 == 9_999:
+                exchange(deleter, keeper)
+                exchange(deleter, node.host)
         (directory / "snapshot").write_bytes(keeper.snapshot())
-    with start(cluster, "keeper", directory / "data", relaxed=True) as node:
-        delete_many(plasmid.Host.restore(absent.snapshot(), cluster=cluster), node.host)
-
-
-def delete_many(source: plasmid.Host, host: plasmid.Host) -> None:
-    stream, responder = host.create_stream(mode="pull"), source.exchange()
-    while not stream.finished:
-        responder.receive(stream.transmit())
-        stream.receive(responder.transmit())
-    host.shared.delete(b"deleted")
-    for number in range(DELETES):
-        host.shared.delete(b"%d" % number)
+    assert b"deleted" not in (directory / "snapshot").read_bytes()
 
 
 def read(cluster: str, path: Path) -> dict[bytes, bytes]:
