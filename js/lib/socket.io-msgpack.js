@@ -91,7 +91,7 @@ function unpack(bytes) {
 }
 
 /**
- * Whether the bytes start an object with up to 15 keys. In no runtime does `node:v8` start so.
+ * Whether the bytes start an object with up to 15 keys. The other form that 0.1.5 sends never does.
  * @param {Uint8Array} bytes
  */
 function isPackedObject([first]) {

@@ -22,12 +22,12 @@ const local = Adapter.prototype
 
 class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   #bus
-  /** The member of each server, by the server's id. @type {Map<string, string>} */
-  #servers = new Map()
+  /** The ids of the servers that the base class knows. @type {Set<string>} */
+  #servers = new Set()
   /** @type {import('./socket.io-bus.js').Subscriber} */
   #subscriber = {
     uid: this.uid,
-    onMessage: (message, member) => this.#receive(message, member),
+    onMessage: (message) => this.#receive(message),
     onGap: () => this.#updateServers(),
     sayGoodbye: () => super.close(),
   }
@@ -144,25 +144,22 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
     this.publish(/** @type {any} */ ({ type, data: { ...data, opts } }))
   }
 
-  /**
-   * @param {any} message
-   * @param {string} member
-   */
-  #receive(message, member) {
+  /** @param {any} message */
+  #receive(message) {
     if (message.type === MessageType.ADAPTER_CLOSE) this.#servers.delete(message.uid)
-    else this.#servers.set(message.uid, member)
+    else this.#servers.add(message.uid)
     this.onMessage(message)
   }
 
   /** Tell the base class who has come and gone. It would learn that only from heartbeats. */
   #updateServers() {
     const nsp = this.nsp.name
-    const running = this.#bus.servers(nsp, this.#servers)
-    for (const [uid, member] of running) {
-      if (!this.#servers.has(uid)) this.#receive({ uid, nsp, type: MessageType.HEARTBEAT }, member)
+    const running = this.#bus.servers(nsp)
+    for (const uid of running) {
+      if (!this.#servers.has(uid)) this.#receive({ uid, nsp, type: MessageType.HEARTBEAT })
     }
-    for (const [uid, member] of this.#servers) {
-      if (!running.has(uid)) this.#receive({ uid, nsp, type: MessageType.ADAPTER_CLOSE }, member)
+    for (const uid of this.#servers) {
+      if (!running.has(uid)) this.#receive({ uid, nsp, type: MessageType.ADAPTER_CLOSE })
     }
   }
 }
@@ -180,7 +177,7 @@ function createAdapter(options = {}) {
   // Socket.IO calls this with `new`, so it cannot be an arrow function.
   return function (namespace) {
     if (!bus?.isOpen) {
-      bus = new Bus(rest, Number(heartbeatInterval))
+      bus = new Bus(rest)
       if (namespace.server?.opts?.connectionStateRecovery) {
         warn('no session is recovered, so remove the option connectionStateRecovery')
       }

@@ -8,14 +8,12 @@ const { once } = require('node:events')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { setTimeout } = require('node:timers/promises')
-const { deserialize, serialize } = require('node:v8')
 const { Server } = require('socket.io')
-const { MessageType } = require('socket.io-adapter')
 const { io } = require('socket.io-client')
 const { Node } = require('../lib/index.js')
 const { createAdapter } = require('../lib/socket.io.js')
 const { findProgram, needs } = require('./browser.js')
-const { TIMEOUT, startNode, tempDir, warningsOf } = require('./helpers.js')
+const { TIMEOUT, tempDir, warningsOf } = require('./helpers.js')
 
 /** Start a server that never gives up on another one because of its heartbeats. */
 function serve(t, cluster = randomUUID(), options = {}, serverOptions = {}) {
@@ -92,8 +90,6 @@ for (const runtime of ['node', 'bun']) {
     }`
     serveElsewhere(t, { cluster }, echo, runtime === 'bun' ? findProgram('bun') : undefined)
     await untilServers(server, 2)
-    // This ends the copies for old servers in one direction.
-    t.mock.method(performance, 'now', () => Infinity)
     const received = []
     server.on('value', (value) => received.push(value))
     for (const value of VALUES) server.serverSideEmit('value', value)
@@ -102,59 +98,6 @@ for (const runtime of ['node', 'bun']) {
     assert.deepEqual(received, VALUES)
   })
 }
-
-test('the format of V8 is sent only while a server may use it', async (t) => {
-  let now = 0
-  t.mock.method(performance, 'now', () => now)
-  t.mock.method(Node.prototype, 'waitReady', async () => false)
-  const cluster = randomUUID()
-  const server = serve(t, cluster)
-  await untilServers(server, 1)
-  const old = startNode(t, cluster)
-  const other = startNode(t, cluster)
-  /** Give the node the keys of a server. */
-  async function announce(node, keys) {
-    for (const key of keys) node.set(key, '[]')
-    await node.waitSeen({ peers: 2 })
-  }
-  await announce(other, ['socket.io/2', 'socket.io//'])
-  const { mock } = t.mock.method(Node.prototype, 'broadcast')
-  /** What an old server makes of an event after this time. */
-  function readAfter(time) {
-    now += time
-    mock.resetCalls()
-    server.serverSideEmit('new')
-    const calls = mock.calls.filter((call) => call.arguments[0] === 'socket.io//')
-    return calls.flatMap((call) => deserialize(call.arguments[1]).data.packet)
-  }
-  assert.deepEqual(readAfter(19_000), ['new'])
-  assert.throws(() => readAfter(2000), /deserialize/)
-
-  const [type, data] = [MessageType.SERVER_SIDE_EMIT, { packet: ['old', 1n] }]
-  old.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type, data }))
-  assert.equal(await next(server, 'old'), 1n)
-  assert.deepEqual(readAfter(600_000), ['new'])
-  assert.throws(() => readAfter(6000), /deserialize/)
-
-  // The key alone shows an old server, even if it counts as failed.
-  t.mock.method(Node.prototype, 'getFromAlive', () => new Map())
-  await announce(old, ['socket.io//'])
-  assert.deepEqual(readAfter(1000), ['new'])
-
-  await Promise.all([old.close(), other.close()])
-  assert.deepEqual(readAfter(1000), ['new'], 'a server that is alone sends copies')
-})
-
-test('the copies of the start end soon after a server has joined', async (t) => {
-  let now = 0
-  t.mock.method(performance, 'now', () => now)
-  t.mock.method(Node.prototype, 'waitReady', async () => true)
-  const [server] = await serveTwo(t)
-  const { mock } = t.mock.method(Node.prototype, 'broadcast')
-  for (now of [1000, 3000]) server.serverSideEmit('new')
-  const topics = mock.calls.map((call) => call.arguments[0])
-  assert.deepEqual(topics, ['socket.io//', 'socket.io+/', 'socket.io//'])
-})
 
 test('connectionStateRecovery gets a warning, and adds no argument', async (t) => {
   const warnings = await warningsOf(async () => {
@@ -251,18 +194,6 @@ test('the state file of a killed server names no server', async (t) => {
   await untilServers(server, 2)
   assert.equal(await server.of('/doc').adapter.serverCount(), 1)
   await restarted.close()
-})
-
-test('a server that only sends heartbeats counts until its node leaves', async (t) => {
-  const cluster = randomUUID()
-  const server = serve(t, cluster)
-  await untilServers(server, 1)
-  const node = startNode(t, cluster)
-  await node.waitSeen()
-  node.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type: MessageType.HEARTBEAT }))
-  await untilServers(server, 2)
-  await node.close()
-  await untilServers(server, 1)
 })
 
 test('an answer and an event can be larger than a value', async (t) => {
