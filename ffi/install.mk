@@ -174,7 +174,7 @@ plasmid_install_shared = install -d $(DESTDIR)$(BINDIR) && \
 else
 plasmid_install_shared = install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(lib)/$(plasmid_file) && \
 	ln -sf $(plasmid_file) $(lib)/$(plasmid_soname) && ln -sf $(plasmid_soname) $(lib)/$(plasmid_link) && \
-	find $(lib)/ -maxdepth 1 -name '$(plasmid_soname).*' ! -name $(plasmid_file) -delete
+	find $(lib)/ -maxdepth 1 -name 'libplasmid.so.*.*.*' ! -name $(plasmid_file) -delete
 endif
 
 install uninstall: lib = $(DESTDIR)$(LIBDIR)
