@@ -12,7 +12,5 @@ sys.path += [str(ROOT / "tests/compat"), str(ROOT / "benches")]
 
 from commands import TODAYS_COMMAND
 from namespaces import Machine, shell
-from releases import RELEASES
+from releases import RELEASE as LAST_RELEASE
 from remote import TODAY, Remote, RemoteError
-
-LAST_RELEASE = RELEASES[-1]

@@ -23,12 +23,6 @@ def describe(include: Path, scratch: Path) -> dict[str, str]:
     }
 
 
-def names(lib: Path) -> set[str]:
-    """Return the file names and the symbols of the shared library in a directory."""
-    symbols = run("nm", "-Dj", "--defined-only", lib / "libplasmid.so").split()
-    return {*symbols, *(file.name for file in lib.iterdir())}
-
-
 def functions(header: Path, scratch: Path) -> dict[str, str]:
     """Return the prototypes as gcc prints them: without the names of the parameters."""
     listing = scratch / "prototypes"

@@ -1,4 +1,4 @@
-"""Runs the command `plasmid` of a release or today's, for one cluster."""
+"""Runs the command `plasmid` of the release or today's, for one cluster."""
 
 import json
 import os

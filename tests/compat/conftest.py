@@ -8,9 +8,10 @@ from tempfile import TemporaryDirectory
 
 import pytest
 from nodes import SECRET
+from releases import RELEASE
 from remote import TODAY
 
-# A shell makes its background jobs ignore SIGINT. The programs of the releases need that signal.
+# A shell makes its background jobs ignore SIGINT. The programs of the release need that signal.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
@@ -33,6 +34,6 @@ def secrets(request):
 
 
 @pytest.fixture(params=["old, new", "new, old"])
-def builds(request, release):
+def builds(request):
     """Return the release and today's build, in each order."""
-    return (release, TODAY) if request.param == "old, new" else (TODAY, release)
+    return (RELEASE, TODAY) if request.param == "old, new" else (TODAY, RELEASE)

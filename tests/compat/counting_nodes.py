@@ -17,14 +17,13 @@ class Counting(Cluster):
 
     def __init__(self, name):
         super().__init__(name, [])
-        self.totals, self.old_totals, self.bit, self.began = {}, {}, 1, time.time()
-        # The totals that each node must have. For most nodes, that is `self.totals` itself.
+        self.totals, self.bit, self.began = {}, 1, time.time()
+        # The totals that each node must have. Unless a node is cut off, that is `self.totals`.
         self.seen = {}
 
     def join(self, id, build, **options):
         self.addresses.pop(id, None)
-        # A release without slots sees only the adds of that release, and all clears.
-        self.seen[id] = self.totals if build is TODAY or build.has_slots else self.old_totals
+        self.seen[id] = self.totals
         process = self.start(id, build, list(self.running), **options)
         process.run("node.wait_ready(timeout=limit); hits = node.totals('hits/')", limit=TIMEOUT)
 
@@ -44,7 +43,6 @@ class Counting(Cluster):
         for name in ["cleared", "begun again"]:
             self.running[id].run("hits.clear(name)", name=name)
             del self.totals[name]
-            self.old_totals.pop(name, None)
         self.wait_for_totals()
         self.add(id, ["begun again"])
 
@@ -83,7 +81,6 @@ class Counting(Cluster):
 
     def fill_and_export(self, build, directory):
         """Return an export file with all totals, and leave no node."""
-        # An export of 25858cfb has only packs, which a node writes when it closes.
         self.fill(build, data_dir=str(directory))
         self.stop("keeper")
         self.join("old", build, data_dir=str(directory))

@@ -1,4 +1,4 @@
-"""Lets a release write its archive, which frozen.py describes. `make freeze` runs this file."""
+"""Lets the release write its archive, which frozen.py describes. `make freeze` runs this file."""
 
 import enum
 import pprint
@@ -18,10 +18,9 @@ from commands import run
 from counting_nodes import Counting
 from frozen import CLUSTER
 from nodes import Cluster
-from releases import Release
+from releases import RELEASE
 from remote import Remote
 from test_directories import Directory
-from test_workers import Workers
 
 # A name, and the value for its record.
 Records = Iterator[tuple[str, object]]
@@ -46,10 +45,10 @@ def keep_smallest(features: dict[Path, set[object]]) -> list[Path]:
     return kept
 
 
-def runs(release: Release, out: Path) -> Records:
+def runs(out: Path) -> Records:
     """State files and snapshots."""
     readings, features = {}, {}
-    with Remote(release) as old:
+    with Remote(RELEASE) as old:
         old.run("import stored")
         for seed in range(200):
             files = out / f"run {seed}"
@@ -63,23 +62,23 @@ def runs(release: Release, out: Path) -> Records:
     yield "runs", {files.name: readings[files] for files in keep_smallest(features)}
 
 
-def address_file(release: Release, out: Path) -> Records:
+def address_file(out: Path) -> Records:
     (out / "peers").mkdir()
     with Cluster(CLUSTER, []) as nodes:
         nodes.addresses["peer"] = PEER_ADDRESS
-        test_stored.leave_address_file(nodes, release, out / "peers/state")
+        test_stored.leave_address_file(nodes, out / "peers/state")
     yield "peers", PEER_ADDRESS
 
 
-def export_file(release: Release, out: Path) -> Records:
+def export_file(out: Path) -> Records:
     keys = test_command.random_keys(large_bytes=1000)
-    (out / "export.json").write_bytes(test_command.export(release, CLUSTER, keys))
+    (out / "export.json").write_bytes(test_command.export(CLUSTER, keys))
     yield "export", keys
 
 
-def directories(release: Release, out: Path) -> Records:
+def directories(out: Path) -> Records:
     readings, features = {}, {}
-    with Remote(release) as old:
+    with Remote(RELEASE) as old:
         old.run("from directories import ENDINGS, KEYS, UNWRITTEN, read, write")
         for number in range(40):
             path = out / f"directory {number}"
@@ -94,58 +93,42 @@ def directories(release: Release, out: Path) -> Records:
     yield "directories", {path.name: readings[path] for path in keep_smallest(features)}
 
 
-def lagging_files(release: Release, out: Path) -> Records:
-    (out / "lagging").mkdir()
-    with Workers(CLUSTER, out / "lagging") as workers:
-        workers.leave_lagging_files(release)
-    yield "lagging", (workers.turn, workers.expected["shared"])
-
-
-def stubs(release: Release, out: Path) -> Records:
+def stubs(out: Path) -> Records:
     (out / "stubs").mkdir()
-    with Remote(release) as old:
+    with Remote(RELEASE) as old:
         old.run("import stubs; stubs.write(*arguments)", arguments=(CLUSTER, out / "stubs"))
         kept = shutil.copytree(out / "stubs/data", out / "copy")
         yield "stubs", old.run("stubs.read(*arguments)", arguments=(CLUSTER, kept))
     shutil.rmtree(kept)
 
 
-def ledger(release: Release, out: Path) -> Records:
+def ledger(out: Path) -> Records:
     (out / "ledger").mkdir()
-    with Remote(release) as old, TemporaryDirectory() as scratch:
+    with Remote(RELEASE) as old, TemporaryDirectory() as scratch:
         old.run("import ledger; ledger.write(*arguments)", arguments=(CLUSTER, out / "ledger"))
         copy = shutil.copytree(out / "ledger", Path(scratch, "copy"))
         yield "ledger", old.run("ledger.read(*arguments)", arguments=(CLUSTER, copy / "data"))
 
 
-def totals(release: Release, out: Path) -> Records:
+def totals(out: Path) -> Records:
     found = {}
     for option, ending in product(["path", "data_dir"], ["closed", "killed"]):
         directory = out / f"totals in a {ending} {option}"
         directory.mkdir()
         with Counting(CLUSTER) as nodes:
-            nodes.fill_store(release, ending, **{option: str(directory / "store")})
+            nodes.fill_store(RELEASE, ending, **{option: str(directory / "store")})
             nodes.end("keeper", ending)
         found[directory.name] = (nodes.began, nodes.bit, nodes.totals)
     with Counting(CLUSTER) as nodes, TemporaryDirectory() as scratch:
-        (out / "totals.json").write_bytes(nodes.fill_and_export(release, scratch))
+        (out / "totals.json").write_bytes(nodes.fill_and_export(RELEASE, scratch))
     found["totals.json"] = (nodes.began, nodes.bit, nodes.totals)
     yield "totals", found
 
 
-def records(release: Release, out: Path) -> Records:
-    """Write all files of a release, and yield what the checks must know about them."""
-    writers = [runs]
-    if not release.stored_data_only:
-        writers += [address_file]
-    if release.has_command:
-        writers += [export_file, directories]
-    if release.has_lagging_files:
-        writers += [lagging_files]
-    if release.has_totals:
-        writers += [stubs, totals, ledger]
-    for write in writers:
-        yield from write(release, out)
+def records(out: Path) -> Records:
+    """Write all files of the release, and yield what the checks must know about them."""
+    for write in [runs, address_file, export_file, directories, stubs, totals, ledger]:
+        yield from write(out)
     yield "time", time.time()
 
 
@@ -159,23 +142,21 @@ def literal(value: object) -> object:
     return int(value) if isinstance(value, enum.IntEnum) else value
 
 
-def write_archive(release: Release) -> None:
+def write_archive(archive: Path) -> None:
     with TemporaryDirectory(dir="/dev/shm") as directory:
-        for name, value in records(release, Path(directory)):
+        for name, value in records(Path(directory)):
             Path(directory, f"{name}.record").write_text(pprint.pformat(literal(value), width=200))
-        run("tar", "-cJf", frozen.archive(release), "--sort=name", "-C", directory, ".")
+        run("tar", "-cJf", archive, "--sort=name", "-C", directory, ".")
 
 
-def main(step: str, commit: str) -> None:
-    release = {one.commit: one for one in releases.RELEASES}.get(commit)
-    if not release:
-        sys.exit(f"RELEASE is {commit!r}, which is not a commit in releases.py")
-    if frozen.archive(release).exists():
-        sys.exit(f"{frozen.archive(release)} exists, and an archive never changes")
+def main(step: str) -> None:
+    archive = frozen.archive(RELEASE.commit)
+    if archive.exists():
+        sys.exit(f"{archive} exists, and an archive never changes")
     if step == "build":
-        releases.build(release)
+        releases.build()
     else:
-        write_archive(release)
+        write_archive(archive)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""Reads the archives in `archives/`, which stand in for the releases that CI does not build.
+"""Reads the archives in `archives/`, which have the stored data of every release.
 
-An archive has files that the release has written. Each `*.record` in it is a Python literal, with
-names of the release or with the contents of some of these files. freeze.py makes the archives.
+An archive has files that a release has written. Each `*.record` in it is a Python literal, with the
+contents of some of these files. freeze.py makes the archives.
 """
 
 import ast
@@ -11,26 +11,45 @@ from pathlib import Path
 from typing import Any
 
 from commands import CACHE, HERE, CommandError, run
-from releases import Release
+from releases import RELEASE
 
+COMMITS = [
+    *("a18b765", "737c5e8", "b7c1191", "e15881b9", "25858cfb", "5af267ac", "a402be22"),
+    RELEASE.commit,
+]
 CLUSTER = "frozen"
 CLOCK = CACHE / "shifted_clock.so"
 
 
-def archive(release: Release) -> Path:
-    return HERE / "archives" / f"{release}.tar.xz"
+def archive(commit: str) -> Path:
+    return HERE / "archives" / f"{commit}.tar.xz"
 
 
-def unpack(release: Release) -> None:
-    if not archive(release).exists():
-        raise CommandError(f"CI does not build {release}. Run: make freeze RELEASE={release}")
-    shutil.rmtree(release.frozen, ignore_errors=True)
-    release.frozen.mkdir()
-    run("tar", "-xmf", archive(release), "--no-same-owner", "-C", release.frozen)
+def unpacked(commit: str) -> Path:
+    return CACHE / "frozen" / commit
 
 
-def recorded(release: Release, name: str) -> Any:
-    return ast.literal_eval((release.frozen / f"{name}.record").read_text())
+def unpack() -> None:
+    archives = set((HERE / "archives").iterdir())
+    if archive(RELEASE.commit) not in archives:
+        raise CommandError(f"{RELEASE} has no archive. Run: make freeze")
+    if archives != set(map(archive, COMMITS)):
+        raise CommandError("COMMITS in frozen.py must name each archive, and no other commit")
+    for commit in COMMITS:
+        shutil.rmtree(unpacked(commit), ignore_errors=True)
+        unpacked(commit).mkdir(parents=True)
+        run("tar", "-xmf", archive(commit), "--no-same-owner", "-C", unpacked(commit))
+
+
+def having(name: str) -> list[str]:
+    """Return the releases whose archives have a record. The others lacked that feature."""
+    commits = [commit for commit in COMMITS if (unpacked(commit) / f"{name}.record").exists()]
+    assert commits, f"no archive has the record {name}. Has prepare.py run?"
+    return commits
+
+
+def recorded(commit: str, name: str) -> Any:
+    return ast.literal_eval((unpacked(commit) / f"{name}.record").read_text())
 
 
 def build_clock() -> None:

@@ -1,4 +1,4 @@
-"""Clusters of real processes, each with the package of a release or today's."""
+"""Clusters of real processes, each with the package of the release or today's."""
 
 import random
 import time

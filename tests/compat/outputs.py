@@ -1,4 +1,4 @@
-"""Compares what a release prints with what today's code prints. Today's may have more fields."""
+"""Compares what the release prints with what today's code prints. Today's may have more fields."""
 
 from collections.abc import Collection
 

@@ -1,5 +1,6 @@
-"""Unpacks or builds each release, and makes the trees in which tests find today's packages."""
+"""Builds the release, unpacks the archives, and sets up the release's examples."""
 
+import shutil
 import sys
 
 import frozen
@@ -8,15 +9,11 @@ import releases
 from commands import CommandError
 
 try:
-    for release in releases.RELEASES:
-        if release in releases.BUILT_RELEASES:
-            releases.build(release)
-        elif not releases.is_cached(release):
-            releases.unpack(release)
-    for release in releases.FROZEN_RELEASES:
-        frozen.unpack(release)
+    releases.build()
+    if shutil.which("node"):
+        releases.complete_npm_package()
+    frozen.unpack()
     frozen.build_clock()
-    for release in releases.SUITE_RELEASES:
-        mixed.create(release)
+    mixed.create()
 except CommandError as error:
     sys.exit(str(error))

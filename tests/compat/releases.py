@@ -1,29 +1,16 @@
-"""The releases that today's code must stay compatible with, and their cached builds."""
+"""The release whose programs and peers today's code supports, and its cached build."""
 
-import os
 import re
 import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-import left_out
-from commands import CACHE, HERE, ROOT, run
+from commands import CACHE, ROOT, run
 
 
 @dataclass(frozen=True)
 class Release:
     commit: str
-    # If true, only the files and snapshots of the release are checked.
-    stored_data_only: bool = False
-    # If true, the release also has the command, data directories, Go and the browser module.
-    has_command: bool = False
-    # If true, the release also has messages, totals, and stubs for expired values.
-    has_totals: bool = False
-    # If true, some files of a data directory lack the writes of the other processes.
-    has_lagging_files: bool = False
-    # If true, the release has the second format of totals, with `*.slot` files and hashes in locks.
-    has_slots: bool = False
-    has_gossipers: bool = False
 
     def __str__(self) -> str:
         return self.commit
@@ -54,41 +41,15 @@ class Release:
         return self.home / "plasmid"
 
     @property
-    def mixed(self) -> Path:
-        """The release's tests and examples, set up to use today's packages (see mixed.py)."""
-        return self.home / "mixed"
-
-    @property
-    def frozen(self) -> Path:
-        """The contents of the release's archive in `archives/` (see frozen.py)."""
-        return self.home / "frozen"
+    def addon(self) -> Path:
+        """The release's addon for Node.js."""
+        return self.home / "plasmid.node"
 
 
-RELEASES = [
-    Release("a18b765", stored_data_only=True),
-    Release("737c5e8"),
-    Release("b7c1191", has_command=True),
-    Release("e15881b9", has_command=True),
-    Release("25858cfb", has_command=True, has_totals=True, has_lagging_files=True),
-    Release("5af267ac", has_command=True, has_totals=True, has_slots=True, has_gossipers=True),
-    Release("a402be22", has_command=True, has_totals=True, has_slots=True, has_gossipers=True),
-]
-
-# The releases whose interfaces and messages are checked too.
-FULL_RELEASES = [release for release in RELEASES if not release.stored_data_only]
-# Only these two run their own tests, examples and demo, because CI has no time for more.
-SUITE_RELEASES = OLDEST, NEWEST = FULL_RELEASES[0], FULL_RELEASES[-1]
-COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
-TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
-# CI has time to build only these. It checks the others by their sources and their frozen files.
-CI_RELEASES = [OLDEST, *RELEASES[-2:]]
-FROZEN_RELEASES = [release for release in RELEASES if release not in CI_RELEASES]
-BUILT_RELEASES = RELEASES if os.environ.get("ALL_RELEASES") else CI_RELEASES
-CRATES = ["plasmid-core", "plasmid"]
+RELEASE = Release("69928794")
 WASM_TARGET = "wasm32-unknown-unknown"
 
-# One profile replaces those of the releases, so that they share their dependencies. The crates of
-# plasmid are unoptimised, because they run for a shorter time than they would take to optimise.
+# Most crates are unoptimised, because they run for a shorter time than they would take to optimise.
 # As in the builds that users run, there are no debug assertions. Overflows still panic.
 PROFILE = """
 [profile.dev]
@@ -101,10 +62,8 @@ incremental = false
 [profile.dev.package]
 aes.opt-level = 2
 aes-gcm-siv.opt-level = 2
-crc-fast.opt-level = 2
 crc32c.opt-level = 2
 polyval.opt-level = 2
-siphasher.opt-level = 2
 xxhash-rust.opt-level = 2
 
 [profile.wasm]
@@ -114,14 +73,14 @@ panic = "abort"
 strip = true
 """
 
-# The chaos test puts the newest release under load. An unoptimised core takes fifty times as long
-# to seal a message.
+# The chaos test puts the release under load. An unoptimised core takes fifty times as long to seal
+# a message.
 OPTIMISED_CORE = """
 [profile.dev.package.plasmid-core]
 opt-level = 2
 """
 
-# The builds cannot use `target/` itself: Cargo would overwrite today's libraries, which have the
+# The build cannot use `target/` itself: Cargo would overwrite today's libraries, which have the
 # same file names.
 CARGO_SETTINGS = {
     "CARGO_TARGET_DIR": str(CACHE / "cargo"),
@@ -131,83 +90,66 @@ CARGO_SETTINGS = {
 BUILT = CACHE / "cargo" / "debug"
 
 
-def built(releases: list[Release]) -> list[Release]:
-    """Return those of the releases whose programs this run can start."""
-    return [release for release in releases if release in BUILT_RELEASES]
-
-
-def own_tests(release: Release, pattern: str) -> list[Path]:
-    """Return the files of a release that match a pattern, except for the superseded ones."""
-    superseded = {OLDEST.source / name for name in left_out.SUPERSEDED}
-    paths = sorted(set(release.source.glob(pattern)) - superseded)
-    assert paths, f"{release} has no {pattern}. Has prepare.py run?"
-    return paths
-
-
-def recipe() -> str:
-    return run("rustc", "--version") + Path(__file__).read_text()
-
-
-def is_cached(release: Release) -> bool:
-    """Whether the cache has a build of the release by this recipe and compiler."""
-    stamp = release.home / "built"
-    return stamp.exists() and stamp.read_text() == recipe()
-
-
-def build(release: Release) -> None:
-    """Unpack and build a release, unless the cache has it."""
-    if is_cached(release):
+def build() -> None:
+    """Unpack and build the release, unless the cache has a build by this file and compiler."""
+    stamp = RELEASE.home / "built"
+    recipe = run("rustc", "--version") + Path(__file__).read_text()
+    if stamp.exists() and stamp.read_text() == recipe:
         return
-    unpack(release)
-    packages = ["-p", "plasmid-python"]
-    packages += [] if release.stored_data_only else ["-p", "plasmid-ffi"]
-    packages += ["-p", "plasmid-cli"] if release.has_command else []
+    unpack()
+    packages = [f"--package=plasmid-{name}" for name in ["python", "ffi", "cli", "js"]]
     # The checks have no network, so this also fetches the crates that they will need.
-    run("cargo", "fetch", cwd=release.source)
-    run("cargo", "build", *packages, cwd=release.source, env=CARGO_SETTINGS)
-    shutil.copytree(release.source / "python/python", release.site)
-    shutil.copy(BUILT / "lib_native.so", release.site / "plasmid/_native.abi3.so")
-    if not release.stored_data_only:
-        install_library(BUILT / "libplasmid_ffi.so", release.lib)
-        for description in describe_crates(release.source, CARGO_SETTINGS).values():
-            shutil.copy(description, release.home)
-    if release.has_command:
-        shutil.copy(BUILT / "plasmid", release.command)
-    (release.home / "built").write_text(recipe())
+    run("cargo", "fetch", cwd=RELEASE.source)
+    run("cargo", "build", *packages, cwd=RELEASE.source, env=CARGO_SETTINGS)
+    shutil.copytree(RELEASE.source / "python/python", RELEASE.site)
+    shutil.copy(BUILT / "lib_native.so", RELEASE.site / "plasmid/_native.abi3.so")
+    install_library(BUILT / "libplasmid_ffi.so", RELEASE.lib)
+    shutil.copy(BUILT / "plasmid", RELEASE.command)
+    shutil.copy(BUILT / "libplasmid_js.so", RELEASE.addon)
+    stamp.write_text(recipe)
 
 
-def build_browser_module(release: Release) -> Path:
+def complete_npm_package() -> None:
+    """Give the release's npm package its addon, and today's copies of the libraries it needs."""
+    package = RELEASE.source / "js"
+    platform = run("node", "-p", "require('./lib/addon.js').platformName()", cwd=package).strip()
+    links = {
+        "node_modules": ROOT / "js/node_modules",
+        "prebuilt/msgpack.cjs": ROOT / "js/prebuilt/msgpack.cjs",
+        f"prebuilt/{platform}.node": RELEASE.addon,
+    }
+    (package / "prebuilt").mkdir(exist_ok=True)
+    for name, target in links.items():
+        (package / name).unlink(missing_ok=True)
+        (package / name).symlink_to(target)
+
+
+def build_browser_module() -> Path:
     """Build the browser module with the release's own script, unless the cache has it."""
-    package = release.source / "js"
+    package = RELEASE.source / "js"
     if not (package / "dist/plasmid.js").exists():
         flags = ["-p", "plasmid-js", "--target", WASM_TARGET, "--profile", "wasm"]
-        run("cargo", "build", *flags, cwd=release.source, env=CARGO_SETTINGS)
+        run("cargo", "build", *flags, cwd=RELEASE.source, env=CARGO_SETTINGS)
         code = BUILT.parent / WASM_TARGET / "wasm/plasmid_js.wasm"
-        (package / "node_modules").unlink(missing_ok=True)
-        (package / "node_modules").symlink_to(ROOT / "js/node_modules")
         run("node", "browser/build.js", code, cwd=package)
     return package / "dist"
 
 
-def unpack(release: Release) -> None:
-    shutil.rmtree(release.home, ignore_errors=True)
-    release.source.mkdir(parents=True)
-    archive = release.home / "source.tar"
-    run("git", "archive", "--output", archive, release.commit)
+def unpack() -> None:
+    shutil.rmtree(RELEASE.home, ignore_errors=True)
+    RELEASE.source.mkdir(parents=True)
+    archive = RELEASE.home / "source.tar"
+    run("git", "archive", "--output", archive, RELEASE.commit)
     # With -m, the files are newer than any earlier build, so Cargo compiles them again.
-    run("tar", "-xmf", archive, "-C", release.source)
+    run("tar", "-xmf", archive, "-C", RELEASE.source)
     archive.unlink()
-    # With flags of its own, a release would compile all dependencies again.
-    (release.source / ".cargo/config.toml").unlink(missing_ok=True)
-    # The version becomes 0.1.0+COMMIT. So Cargo never takes the crates of one release for those of
-    # another, and a running process can tell which build it has loaded.
-    manifest = release.source / "Cargo.toml"
+    # The release's examples share its dependencies, which other flags would compile again.
+    (RELEASE.source / ".cargo/config.toml").unlink(missing_ok=True)
+    # The version becomes VERSION+COMMIT, so a running process can tell which build it has loaded.
+    manifest = RELEASE.source / "Cargo.toml"
     version = re.compile(r'^version = "(.*)"', re.MULTILINE)
-    text = version.sub(rf'version = "\1+{release}"', manifest.read_text(), count=1)
-    text = text.partition("\n[profile.")[0] + PROFILE
-    if release == NEWEST:
-        text += OPTIMISED_CORE
-    manifest.write_text(text)
+    text = version.sub(rf'version = "\1+{RELEASE}"', manifest.read_text(), count=1)
+    manifest.write_text(text.partition("\n[profile.")[0] + PROFILE + OPTIMISED_CORE)
 
 
 def install_library(library: Path, directory: Path) -> None:
@@ -216,15 +158,3 @@ def install_library(library: Path, directory: Path) -> None:
     directory.mkdir(parents=True)
     shutil.copy(library, directory / soname)
     (directory / "libplasmid.so").symlink_to(soname)
-
-
-def describe_crates(workspace: Path, settings: dict[str, str]) -> dict[str, Path]:
-    """Let rustdoc describe the crates with all their features. Return the JSON file of each."""
-    settings = {**settings, "RUSTDOC": str(HERE / "rustdoc_json.sh")}
-    directory = Path(settings["CARGO_TARGET_DIR"], "doc")
-    outputs = {crate: directory / f"{crate.replace('-', '_')}.json" for crate in CRATES}
-    for output in outputs.values():
-        output.unlink(missing_ok=True)
-    packages = [f"--package={crate}" for crate in CRATES]
-    run("cargo", "doc", "--no-deps", "--all-features", *packages, cwd=workspace, env=settings)
-    return outputs

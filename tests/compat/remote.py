@@ -1,4 +1,4 @@
-"""Python processes that have loaded the package of a release, or today's."""
+"""Python processes that have loaded the package of the release, or today's."""
 
 import os
 import pickle
@@ -47,7 +47,7 @@ class Remote:
             stderr=stderr,
         )
         self.lock = threading.Lock()
-        # The version is compiled into the extension, and that of a release ends with its commit.
+        # The version is compiled into the extension, and that of the release ends with its commit.
         path, version = self.run("plasmid._native.__file__, plasmid._native.__version__")
         assert Path(path).is_relative_to(site), f"{build} has loaded {path}"
         commit = version.partition("+")[2]

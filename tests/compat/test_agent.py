@@ -1,15 +1,14 @@
-"""Clients and dashboards for the agent of a release work with today's: routes and metrics."""
+"""Clients and dashboards for the agent of the release work with today's: routes and metrics."""
 
 import json
 import re
 from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
-import pytest
 from command_line import CommandLine
 from nodes import TIMEOUT, Cluster
 from outputs import breaks, shape
-from releases import COMMAND_RELEASES, built
+from releases import RELEASE
 from remote import TODAY
 
 TOKEN = "a-token-for-the-agent"
@@ -121,17 +120,8 @@ def use_every_route(build, cluster, directory):
     return found
 
 
-def names(answers):
-    """Reduce the result of `use_every_route` to what is the same on every machine."""
-    changes = shape(answers["/changes"])
-    if "problems" in changes["status"]:
-        changes["status"]["problems"] = []
-    return answers | {"/changes": changes}
-
-
-@pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
-def test_routes_events_and_metrics_remain(release, cluster, tmp_path):
-    old, new = (use_every_route(build, cluster, tmp_path) for build in (release, TODAY))
+def test_routes_events_and_metrics_remain(cluster, tmp_path):
+    old, new = (use_every_route(build, cluster, tmp_path) for build in (RELEASE, TODAY))
     statuses = {one["status"] for name, one in old.items() if name[0].isdigit()}
     assert statuses >= {200, 400, 401, 404, 405, 412, 413}
     assert {"plasmid_rounds_total counter", 'plasmid_members{state="alive"}'} <= set(

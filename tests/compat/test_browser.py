@@ -1,22 +1,21 @@
-"""A tab that still has the browser module of a release follows today's servers."""
+"""A tab that still has the browser module of the release follows today's servers."""
 
 import shutil
 from pathlib import Path
 
 import pytest
 from commands import HERE, TODAYS_COMMAND, run
-from releases import COMMAND_RELEASES, WASM_TARGET, build_browser_module, built
+from releases import WASM_TARGET, build_browser_module
 
 
-@pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
-def test_an_old_tab_follows_todays_servers(release, cluster):
+def test_an_old_tab_follows_todays_servers(cluster):
     for tool in ["node", "chromium"]:
         if not shutil.which(tool):
             pytest.skip(f"{tool} is not installed")
     if not Path(run("rustc", "--print=target-libdir", "--target", WASM_TARGET).strip()).exists():
         pytest.skip(f"the Rust target {WASM_TARGET} is not installed")
     variables = {
-        "OLD_MODULE": str(build_browser_module(release)),
+        "OLD_MODULE": str(build_browser_module()),
         "AGENT": str(TODAYS_COMMAND),
         "PLASMID_CLUSTER": cluster,
     }

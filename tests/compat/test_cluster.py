@@ -1,13 +1,13 @@
-"""Nodes and hosts of each release work together with today's, as real processes."""
+"""Nodes and hosts of the release work together with today's, as real processes."""
 
 import time
+from itertools import count, product
 
 import pytest
 from nodes import TIMEOUT, Cluster, gossip, write_and_delete
-from releases import FULL_RELEASES, built
+from releases import RELEASE
 from remote import TODAY, Remote
 
-pytestmark = pytest.mark.parametrize("release", built(FULL_RELEASES), ids=str)
 
 
 @pytest.fixture
@@ -28,11 +28,11 @@ def wait_seen(nodes):
                 nodes.check_keys(peer)
 
 
-def test_three_old_and_three_new_nodes_form_a_cluster(release, nodes):
+def test_three_old_and_three_new_nodes_form_a_cluster(nodes):
     # Each node has one seed, of the other build.
     ids = ["old1", "new1", "old2", "new2", "old3", "new3"]
     for at, id in enumerate(ids):
-        nodes.start(id, release if id.startswith("old") else TODAY, seeds=ids[:at][-1:])
+        nodes.start(id, RELEASE if id.startswith("old") else TODAY, seeds=ids[:at][-1:])
     nodes.wait_for_states()
     write_and_delete(nodes, large_bytes=10_000)
     wait_seen(nodes)
@@ -56,13 +56,15 @@ def test_one_connection_carries_everything(builds, nodes):
 
 
 @pytest.mark.parametrize("has_file", [True, False], ids=["with files", "in memory"])
-def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
+def test_a_rolling_upgrade_and_a_rollback_lose_nothing(nodes, has_file, tmp_path):
     """Each node has a thread that keeps adding own and shared keys."""
+
+    starts = count()
 
     def start(id, build):
         path = str(tmp_path / id) if has_file else None
         nodes.start(id, build, seeds=list(nodes.running)[-1:], path=path)
-        nodes.running[id].run("member.start_writing(prefix)", prefix=f"{id}/{build}")
+        nodes.running[id].run("member.start_writing(prefix)", prefix=f"{id}/{next(starts)}")
 
     def stop_writing(id):
         written = nodes.running[id].run("member.stop_writing()")
@@ -71,15 +73,15 @@ def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
 
     ids = [f"node{number}" for number in range(6)]
     for id in ids:
-        start(id, release)
+        start(id, RELEASE)
     nodes.wait_for_states()
-    for id in ids:
+    for build, id in product([TODAY, RELEASE], ids):
         stop_writing(id)
         failed = nodes.stop(id)
         if not has_file:
             # The node has left, and its own keys are gone with it. Its shared keys must stay.
             nodes.expected[id] = {}
-        start(id, TODAY)
+        start(id, build)
         nodes.wait_for_states()
         # The peers must hear from the new process, not only remember the old one as alive.
         nodes.running[id].run("node.wait_seen(peers=5, timeout=timeout)", timeout=TIMEOUT)
@@ -87,7 +89,7 @@ def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
         # Let the mixed cluster work for a while, so that a wrong report has time to appear.
         time.sleep(0.5)
         # Only the restarted node was ever down.
-        assert (failed | nodes.take_failed()) - {id} == set(), f"during the upgrade of {id}"
+        assert (failed | nodes.take_failed()) - {id} == set(), f"during the restart of {id}"
     for id in ids:
         stop_writing(id)
     nodes.wait_for_keys()

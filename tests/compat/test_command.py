@@ -1,33 +1,26 @@
-"""Scripts that use the command of a release work with today's: flags, exit codes and outputs."""
+"""Scripts that use the command of the release work with today's: flags, exit codes and outputs."""
 
-import functools
 import json
 import random
 import sys
 
-import descriptions
-import pytest
+import help_pages
 from command_line import CommandLine
 from nodes import Cluster
 from outputs import breaks
-from releases import COMMAND_RELEASES, built
+from releases import RELEASE
 from remote import TODAY
 
-each_release = pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
-each_build = pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
 
-
-@functools.cache
 def todays_help(*words):
     return CommandLine(TODAY, "unused").run(*words, "--help")
 
 
-@each_release
-def test_every_subcommand_flag_and_variable_remains(release):
+def test_every_subcommand_flag_and_variable_remains():
     seen, gone = set(), []
-    for words, (flags, variables) in descriptions.of(release, "command").items():
+    for words, (flags, variables) in help_pages.of_release().items():
         seen |= flags
-        known = descriptions.variables(todays_help(*words).stdout.decode())
+        known = help_pages.variables(todays_help(*words).stdout.decode())
         gone += [f"{words}: {name}" for name in variables - known]
         # The parser reads a flag before it prints the help. So a hidden alias counts too.
         refused = [flag for flag in flags if todays_help(*words, flag).returncode != 0]
@@ -108,8 +101,8 @@ def manage_members(script, nodes):
     script.call("evict", "nobody")
 
 
-def use_every_subcommand(build, release, cluster, directory):
-    """Use the command of `build` beside nodes of `release`. Return what it has printed."""
+def use_every_subcommand(build, cluster, directory):
+    """Use the command of `build` beside nodes of the release. Return what it has printed."""
     script, state = Script(CommandLine(build, cluster)), directory / "state"
     script.call("secret", "--json", name="secret")
     script.results["secret"]["output"] = len(script.results["secret"]["output"])
@@ -117,10 +110,9 @@ def use_every_subcommand(build, release, cluster, directory):
     script.call("get", "sale", name="get without a cluster")
     script.call("doctor", "--json", name="doctor without a cluster")
     with Cluster(cluster, []) as nodes:
-        nodes.start("a", release, seeds=[], path=str(state), value_bytes=1000)
-        nodes.start("b", release, seeds=["a"], value_bytes=1000)
-        # A second survivor. With only one, the command of b7c1191 shows a failed member as suspect.
-        nodes.start("c", release, seeds=["a"], value_bytes=1000)
+        nodes.start("a", RELEASE, seeds=[], path=str(state), value_bytes=1000)
+        nodes.start("b", RELEASE, seeds=["a"], value_bytes=1000)
+        nodes.start("c", RELEASE, seeds=["a"], value_bytes=1000)
         nodes.write("a", "load", "17")
         nodes.wait_for_keys()
         nodes.wait_for_states()
@@ -134,12 +126,10 @@ def use_every_subcommand(build, release, cluster, directory):
     return script.results
 
 
-@each_build
-def test_exit_codes_and_outputs_are_the_same(release, cluster, tmp_path_factory):
-    """The release's own tests, in test_rust.py, provoke the exit code 4."""
+def test_exit_codes_and_outputs_are_the_same(cluster, tmp_path_factory):
     old, new = (
-        use_every_subcommand(build, release, f"{cluster}-{build}", tmp_path_factory.mktemp("run"))
-        for build in (release, TODAY)
+        use_every_subcommand(build, f"{cluster}-{build}", tmp_path_factory.mktemp("run"))
+        for build in (RELEASE, TODAY)
     )
     assert {one["exit code"] for one in old.values() if "exit code" in one} == {0, 1, 2, 3}
     assert old["get banner --json"]["output"]["ttl_ms"] > 0
@@ -159,11 +149,11 @@ def random_keys(large_bytes):
     }
 
 
-def export(release, cluster, keys):
+def export(cluster, keys):
     with Cluster(cluster, []) as nodes:
-        node = nodes.start("old", release, seeds=[], text=False)
+        node = nodes.start("old", RELEASE, seeds=[], text=False)
         node.run("for key, write in keys.items(): node.shared.set(key, *write)", keys=keys)
-        return CommandLine(release, cluster, seeds=[nodes.addresses["old"]]).output("export")
+        return CommandLine(RELEASE, cluster, seeds=[nodes.addresses["old"]]).output("export")
 
 
 def check_import(file, cluster, keys):
@@ -179,7 +169,6 @@ def check_import(file, cluster, keys):
     assert all(3_000_000 < ttl <= 3_600_000 for ttl in ttls)
 
 
-@each_build
-def test_an_export_file_is_imported_whole(release, cluster):
+def test_an_export_file_is_imported_whole(cluster):
     keys = random_keys(large_bytes=100_000)
-    check_import(export(release, cluster, keys), f"{cluster}-new", keys)
+    check_import(export(cluster, keys), f"{cluster}-new", keys)

@@ -1,4 +1,4 @@
-"""The data directories of each release open whole, and old and new processes can share one."""
+"""The data directories of the release open whole, and old and new processes can share one."""
 
 import os
 import random
@@ -7,7 +7,7 @@ import time
 from collections import Counter
 
 import pytest
-from releases import COMMAND_RELEASES, built
+from releases import RELEASE
 from remote import TODAY, Remote
 
 FIRST_SEED = int(os.environ.get("SEED", "0"))
@@ -15,10 +15,10 @@ FIRST_SEED = int(os.environ.get("SEED", "0"))
 RUNS = max(int(os.environ.get("RUNS", "200")) // 5, 1)
 
 
-@pytest.fixture(params=built(COMMAND_RELEASES), ids=str)
-def processes(request):
+@pytest.fixture
+def processes():
     """Return a process with the release's package, and one with today's."""
-    with Remote(request.param) as old, Remote(TODAY) as new:
+    with Remote(RELEASE) as old, Remote(TODAY) as new:
         for process in [old, new]:
             process.run("from directories import ENDINGS, KEYS, UNWRITTEN, read, write")
         yield old, new

@@ -1,4 +1,4 @@
-"""Nodes and agents of all built releases form one cluster, which each of their commands manages."""
+"""Nodes and agents of both builds form one cluster, which each of their commands manages."""
 
 import json
 from contextlib import ExitStack
@@ -6,11 +6,12 @@ from contextlib import ExitStack
 import pytest
 from command_line import CommandLine
 from nodes import Cluster
-from releases import COMMAND_RELEASES, FULL_RELEASES, built
+from releases import RELEASE
 from remote import TODAY
 
-NODES = [*built(FULL_RELEASES), TODAY]
-COMMANDS = [*built(COMMAND_RELEASES), TODAY]
+import plasmid
+
+BUILDS = [RELEASE, TODAY]
 
 
 @pytest.fixture
@@ -18,18 +19,18 @@ def fleet(secrets, cluster, tmp_path):
     """Start two nodes of each build, each with the last one as its seed, and then the agents."""
     with Cluster(cluster, secrets) as nodes, ExitStack() as agents:
         for number in [1, 2]:
-            for build in NODES:
+            for build in BUILDS:
                 nodes.start(f"{build}/{number}", build, seeds=list(nodes.running)[-1:])
-        for build in COMMANDS:
-            seeds = [nodes.addresses[f"{NODES[0]}/1"]]
+        for build in BUILDS:
+            seeds = [nodes.addresses[f"{BUILDS[0]}/1"]]
             flags = ["--id", f"{build}/agent", "--listen", "127.0.0.1:0", "--data-dir", tmp_path]
             agents.enter_context(CommandLine(build, cluster, nodes.secrets, seeds).agent(*flags))
         yield nodes
 
 
-@pytest.mark.parametrize("build", COMMANDS, ids=str)
-def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
-    agents = {f"{one}/agent": "alive" for one in COMMANDS}
+@pytest.mark.parametrize("build", BUILDS, ids=str)
+def test_a_command_manages_a_cluster_of_both_builds(fleet, build):
+    agents = {f"{one}/agent": "alive" for one in BUILDS}
     fleet.wait_for_states(**agents)
     for id in fleet.running:
         fleet.write(id, "load", id)
@@ -38,7 +39,7 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
     shared = fleet.expected["shared"]
 
     # The command enters the cluster through a node of each version.
-    for seed in NODES:
+    for seed in BUILDS:
         command = CommandLine(build, fleet.name, fleet.secrets, [fleet.addresses[f"{seed}/1"]])
         members = {one["id"]: one["state"] for one in command.json("members")}
         assert members == dict.fromkeys(fleet.running, "alive") | agents
@@ -54,6 +55,11 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
         for id in fleet.running:
             fleet.check_keys(id)
 
+    if build is TODAY:
+        versions = {one["id"]: one["version"] for one in command.json("members")}
+        assert versions[f"{TODAY}/1"] == plasmid.__version__
+        assert versions[f"{RELEASE}/1"] is None
+
     assert "problem" not in {finding["state"] for finding in command.json("doctor", "sale")}
     with command.start("watch", "sale", "--json") as watch:
         assert json.loads(watch.stdout.readline())["value"] == shared["sale"]
@@ -63,7 +69,7 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
             fleet.wait_for_keys()
     assert fleet.take_failed() == set()
 
-    victim = f"{NODES[0]}/2"
+    victim = f"{BUILDS[0]}/2"
     fleet.kill(victim)
     fleet.wait_for_states(**agents, **{victim: "failed"})
 
@@ -72,8 +78,5 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
 
     fleet.wait(check_failed)
     command.output("evict", victim)
-
-    # A node of 737c5e8 lists a failed member for another minute after its eviction.
-    later = [f"{one}/{number}" for one in COMMANDS for number in [1, 2]]
-    fleet.wait_for_value(f"{victim!r} in member.states()", False, later)
+    fleet.wait_for_value(f"{victim!r} in member.states()", False, fleet.running)
     assert fleet.take_failed() <= {victim}

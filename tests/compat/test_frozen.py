@@ -1,35 +1,26 @@
-"""The frozen files of the releases that CI does not build open whole. See frozen.py."""
+"""The frozen files of every release open whole. See frozen.py."""
 
 import shutil
 import time
 
 import frozen
 import pytest
-import test_agent
 from counting_nodes import Counting
 from frozen import CLUSTER, recorded
 from nodes import Cluster
-from outputs import breaks
-from releases import FROZEN_RELEASES
 from remote import TODAY, Remote
 from test_command import check_import
 from test_stored import check_readings
-from test_workers import WORKERS, Workers
+from workers import Workers
 
 
-def each(has_feature):
-    return pytest.mark.parametrize("release", list(filter(has_feature, FROZEN_RELEASES)), ids=str)
-
-
-each_release = pytest.mark.parametrize("release", FROZEN_RELEASES, ids=str)
-each_with_nodes = each(lambda release: not release.stored_data_only)
-each_with_command = each(lambda release: release.has_command)
-each_with_totals = each(lambda release: release.has_totals)
+def each_with(record):
+    return pytest.mark.parametrize("release", frozen.having(record))
 
 
 @pytest.fixture
 def files(release, scratch):
-    return shutil.copytree(release.frozen, scratch / "files")
+    return shutil.copytree(frozen.unpacked(release), scratch / "files")
 
 
 @pytest.fixture
@@ -38,7 +29,7 @@ def then(release):
     return frozen.at_time(recorded(release, "time"))
 
 
-@each_release
+@pytest.mark.parametrize("release", frozen.COMMITS)
 def test_state_files_and_snapshots_read_as_in_the_release(release, files):
     runs = recorded(release, "runs")
     assert runs
@@ -49,7 +40,7 @@ def test_state_files_and_snapshots_read_as_in_the_release(release, files):
             check_readings(expected, found)
 
 
-@each_with_nodes
+@each_with("peers")
 def test_a_node_finds_its_cluster_through_the_address_file(release, files, then):
     with Cluster(CLUSTER, []) as nodes:
         nodes.prefix = then
@@ -59,7 +50,7 @@ def test_a_node_finds_its_cluster_through_the_address_file(release, files, then)
         nodes.wait_for_states()
 
 
-@each_with_command
+@each_with("directories")
 def test_data_directories_read_as_in_the_release(release, files, then):
     directories = recorded(release, "directories")
     assert directories
@@ -70,30 +61,39 @@ def test_data_directories_read_as_in_the_release(release, files, then):
             check_readings(expected, new.run("read(*arguments)", arguments=arguments))
 
 
-@each_with_command
+@each_with("export")
 def test_an_export_file_is_imported_whole(release, files, cluster):
     check_import((files / "export.json").read_bytes(), cluster, recorded(release, "export"))
 
 
-@each(lambda release: release.has_lagging_files)
+@each_with("lagging")
 def test_lagging_files_open_whole(release, files, then):
     with Workers(CLUSTER, files / "lagging") as workers:
         workers.prefix = then
         workers.turn, workers.expected["shared"] = recorded(release, "lagging")
-        workers.check_directory(TODAY)
-        workers.join([TODAY] * WORKERS)
+        workers.check_directory()
+        workers.join()
         workers.work()
         workers.kill_all()
-        workers.check_directory(TODAY)
+        workers.check_directory()
 
 
-@each_with_totals
+@each_with("stubs")
 @pytest.mark.parametrize("name", ["state", "snapshot", "data"])
 def test_a_stored_stub_replaces_an_older_value(release, files, then, name):
     with Remote(TODAY, then) as new:
         new.run("import stubs")
         found = new.run("stubs.read(*arguments)", arguments=(CLUSTER, files / "stubs" / name))
     assert found == recorded(release, "stubs") == {b"other": b"older"}
+
+
+@each_with("ledger")
+@pytest.mark.parametrize("name", ["state", "snapshot", "data"])
+def test_a_stored_ledger_refuses_a_deleted_value(release, files, then, name):
+    with Remote(TODAY, then) as new:
+        new.run("import ledger")
+        found = new.run("ledger.read(*arguments)", arguments=(CLUSTER, files / "ledger" / name))
+    assert found == recorded(release, "ledger") == {b"kept": b"old", b"new": b"new"}
 
 
 def counting(release, name):
@@ -105,12 +105,17 @@ def counting(release, name):
     return nodes
 
 
-@each_with_totals
-@pytest.mark.parametrize(
-    ("option", "ending"), [("path", "closed"), ("path", "killed"), ("data_dir", "closed")]
-)
-def test_stored_totals_open_whole(release, files, option, ending):
-    name = f"totals in a {ending} {option}"
+STORED_TOTALS = [
+    (release, name)
+    for release in frozen.having("totals")
+    for name in recorded(release, "totals")
+    if name.startswith("totals in a ")
+]
+
+
+@pytest.mark.parametrize(("release", "name"), STORED_TOTALS)
+def test_stored_totals_open_whole(release, files, name):
+    *_, ending, option = name.split()
     with counting(release, name) as nodes:
         for _ in range(2):
             nodes.join("keeper", TODAY, **{option: str(files / name / "store")})
@@ -119,21 +124,9 @@ def test_stored_totals_open_whole(release, files, option, ending):
             nodes.end("keeper", ending)
 
 
-@each_with_totals
+@each_with("totals")
 def test_exported_totals_count_once(release, files):
     with counting(release, "totals.json") as nodes:
         nodes.check_import((files / "totals.json").read_bytes())
 
 
-@pytest.fixture(scope="module")
-def todays_agent(tmp_path_factory):
-    answers = test_agent.use_every_route(TODAY, CLUSTER, tmp_path_factory.mktemp("agent"))
-    return test_agent.names(answers)
-
-
-@each_with_command
-def test_routes_events_and_metrics_remain(release, todays_agent):
-    old = recorded(release, "agent")
-    assert "plasmid_rounds_total counter" in old["/metrics"]
-    found = breaks(old, todays_agent, test_agent.VARYING)
-    assert not found, "\n".join(found)

@@ -1,4 +1,4 @@
-"""The gossipers of a release and today's form one cluster. The test carries their datagrams."""
+"""The gossipers of the release and today's form one cluster. The test carries their datagrams."""
 
 import random
 import time
@@ -7,11 +7,8 @@ from contextlib import suppress
 
 import pytest
 from nodes import Cluster, write_and_delete
-from releases import BUILT_RELEASES
+from releases import RELEASE
 from remote import TODAY, Remote
-
-GOSSIPER_RELEASES = [release for release in BUILT_RELEASES if release.has_gossipers]
-pytestmark = pytest.mark.parametrize("release", GOSSIPER_RELEASES, ids=str)
 
 DAY_MS = 86_400_000
 STEP_MS = 100
@@ -123,8 +120,7 @@ class Writers(Gossipers):
 
     def start_writer(self, id, build):
         self.join(id, build)
-        # 0.1.3 has no `is_ready`.
-        is_whole = f"getattr(member.gossiper, 'is_ready', True) and len(host.shared) >= {self.KEYS}"
+        is_whole = f"member.gossiper.is_ready and len(host.shared) >= {self.KEYS}"
         self.wait_for_value(is_whole, True, [id])
         self.writing.add(id)
 
@@ -136,16 +132,16 @@ class Writers(Gossipers):
         self.wait_for_value(f"host.shared.get('last of {id}')", "write", self.running)
 
 
-def test_an_upgrade_and_a_rollback_finish_under_steady_shared_writes(release):
+def test_an_upgrade_and_a_rollback_finish_under_steady_shared_writes():
     with Writers([]) as members:
-        members.join("old0", release)
+        members.join("old0", RELEASE)
         members.step()
         fill = "host.shared.update({f'key{at}': 'first' for at in range(count)})"
         members.running["old0"].run(fill, count=Writers.KEYS)
         members.writing.add("old0")
-        members.start_writer("old1", release)
-        members.start_writer("old2", release)
-        for before, after, build in [("old", "new", TODAY), ("new", "back", release)]:
+        members.start_writer("old1", RELEASE)
+        members.start_writer("old2", RELEASE)
+        for before, after, build in [("old", "new", TODAY), ("new", "back", RELEASE)]:
             for at in range(3):
                 members.stop_writer(f"{before}{at}")
                 members.start_writer(f"{after}{at}", build)
@@ -164,11 +160,11 @@ hosts["a"].close()
 """
 
 
-def test_a_release_opens_the_file_of_a_host_that_has_started_in_the_future(release, tmp_path):
+def test_the_release_opens_the_file_of_a_host_that_has_started_in_the_future(tmp_path):
     path = str(tmp_path / "state")
     with Remote(TODAY) as process:
         process.run(CORRECTED_CLOCK, path=path)
         assert process.run("hosts['a'].generation") < 1 << 58
-    with Remote(release) as process:
+    with Remote(RELEASE) as process:
         process.run("state = plasmid.DurableState(path)", path=path)
         assert process.run("plasmid.Host('a', state=state)['key']") == "value"

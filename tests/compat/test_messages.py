@@ -1,14 +1,12 @@
-"""Messages pass between the nodes, hosts and commands of a release and today's."""
+"""Messages pass between the nodes, hosts and commands of the release and today's."""
 
 import time
 
 import pytest
 from command_line import CommandLine
 from nodes import SECRET, TIMEOUT, Cluster, gossip
-from releases import TOTALS_RELEASES, built
+from releases import RELEASE
 from remote import TODAY, Remote
-
-pytestmark = pytest.mark.parametrize("release", built(TOTALS_RELEASES), ids=str)
 
 VALUES = ["", "é\0", "large" * 10_000, *map(str, range(100))]
 
@@ -60,11 +58,11 @@ def test_a_killed_sender_is_a_gap(nodes):
     assert take(reader, 1) == [("gap", None, None, "sender")]
 
 
-def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp_path):
+def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(tmp_path):
     # The clocks stand still, so no message expires. They are a day ahead of the real clock, from
     # which the hosts take their generations.
     tick = f"host.tick({time.time_ns() // 10**6 + 86_400_000})"
-    with Remote(release) as reader:
+    with Remote(RELEASE) as reader:
         reader.run(f"host = plasmid.Host('reader'); {tick}; reader = host.messages(timeout=0)")
         for value in "abc":
             with Remote(TODAY) as sender:

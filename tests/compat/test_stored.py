@@ -1,14 +1,13 @@
-"""The state files, address files and snapshots of each release open whole."""
+"""The state files, address files and snapshots of the release open whole."""
 
 import os
 import reprlib
 import shutil
 from collections import Counter
 
-import pytest
 from commands import CACHE
 from nodes import Cluster
-from releases import BUILT_RELEASES, FULL_RELEASES, built
+from releases import RELEASE
 from remote import TODAY, Remote
 
 FIRST_SEED = int(os.environ.get("SEED", "0"))
@@ -49,13 +48,11 @@ def check_readings(expected, found):
     assert not differences, "\n".join(differences[:10])
 
 
-@pytest.mark.parametrize("release", BUILT_RELEASES, ids=str)
-def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
+def test_files_and_snapshots_of_random_runs_read_the_same(scratch):
     counts = Counter()
-    with Remote(release) as old, Remote(TODAY) as new:
+    with Remote(RELEASE) as old, Remote(TODAY) as new:
         old.run("import stored")
         new.run("import stored")
-        has_shared_keys = old.run("stored.HAS_SHARED_KEYS")
         for seed in range(FIRST_SEED, FIRST_SEED + RUNS):
             files, copy = scratch / "files", scratch / "copy"
             files.mkdir()
@@ -66,7 +63,7 @@ def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
                 check_readings(expected, found)
             except Exception as error:
                 kept = shutil.copytree(
-                    files, CACHE / f"failed/{release}-{seed}", dirs_exist_ok=True
+                    files, CACHE / f"failed/{seed}", dirs_exist_ok=True
                 )
                 error.add_note(f"SEED={seed} RUNS=1 repeats this run. Its files are in {kept}")
                 raise
@@ -75,17 +72,15 @@ def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
             counts[ending, (files / "relaxed").exists()] += 1
             shutil.rmtree(files)
 
-    if not has_shared_keys:
-        del counts["shared keys"]
     print(counts)
     if RUNS >= 200:
         assert {name: count for name, count in counts.items() if count < 5} == {}, "too rare"
 
 
-def leave_address_file(nodes, release, path):
+def leave_address_file(nodes, path):
     """Leave the running node "peer", and a file beside `path` that has its address."""
-    nodes.start("peer", release, seeds=[])
-    nodes.start("node", release, seeds=["peer"], listen="", path=str(path))
+    nodes.start("peer", RELEASE, seeds=[])
+    nodes.start("node", RELEASE, seeds=["peer"], listen="", path=str(path))
     nodes.wait_for_states()
     addresses = path.with_suffix(".peers")
 
@@ -100,10 +95,9 @@ def leave_address_file(nodes, release, path):
     path.unlink()
 
 
-@pytest.mark.parametrize("release", built(FULL_RELEASES), ids=str)
-def test_a_node_finds_its_cluster_through_the_address_file(release, cluster, tmp_path):
+def test_a_node_finds_its_cluster_through_the_address_file(cluster, tmp_path):
     with Cluster(cluster, secrets=[]) as nodes:
         path = tmp_path / "state"
-        leave_address_file(nodes, release, path)
+        leave_address_file(nodes, path)
         nodes.start("other", TODAY, seeds=[], listen="", path=str(path))
         nodes.wait_for_states(node="stopped")

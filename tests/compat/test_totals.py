@@ -9,12 +9,9 @@ from contextlib import ExitStack
 import pytest
 from command_line import CommandLine
 from counting_nodes import HOUR_MS, Counting
-from releases import TOTALS_RELEASES, built
+from releases import RELEASE
 from remote import TODAY, Remote, RemoteError
 
-SLOT_RELEASES = [release for release in built(TOTALS_RELEASES) if release.has_slots]
-each_release = pytest.mark.parametrize("release", built(TOTALS_RELEASES), ids=str)
-each_release_with_slots = pytest.mark.parametrize("release", SLOT_RELEASES, ids=str)
 each_store = pytest.mark.parametrize("option", ["path", "data_dir"])
 
 
@@ -24,7 +21,6 @@ def nodes(cluster):
         yield nodes
 
 
-@each_release
 def test_each_add_counts_once_while_one_build_replaces_the_other(builds, nodes):
     before, after = builds
     for id, build in [("closed", before), ("killed", before), ("stays", after)]:
@@ -43,31 +39,27 @@ def test_each_add_counts_once_while_one_build_replaces_the_other(builds, nodes):
     assert int(command.output("total", "hits/plain")) == nodes.seen["late"]["plain"]
 
 
-@pytest.mark.parametrize(
-    ("option", "ending"), [("path", "closed"), ("path", "killed"), ("data_dir", "closed")]
-)
-@each_release
-def test_stored_totals_open_whole_and_go_back(release, nodes, option, ending, scratch):
+@each_store
+@pytest.mark.parametrize("ending", ["closed", "killed"])
+def test_stored_totals_open_whole_and_go_back(nodes, option, ending, scratch):
     store = {option: str(scratch / "store")}
-    nodes.fill_store(release, ending, **store)
-    for build in [TODAY, release, TODAY]:
+    nodes.fill_store(RELEASE, ending, **store)
+    for build in [TODAY, RELEASE, TODAY]:
         nodes.end("keeper", ending)
         nodes.join("keeper", build, **store)
         nodes.check_totals()
         nodes.add("keeper")
 
 
-@each_release
-def test_exported_totals_count_once(release, nodes, scratch):
-    nodes.check_import(nodes.fill_and_export(release, scratch))
+def test_exported_totals_count_once(nodes, scratch):
+    nodes.check_import(nodes.fill_and_export(RELEASE, scratch))
 
 
 @each_store
 @pytest.mark.parametrize("ending", ["closed", "killed"])
-@each_release_with_slots
-def test_the_builds_take_turns_with_one_store(release, nodes, option, ending, scratch):
+def test_the_builds_take_turns_with_one_store(nodes, option, ending, scratch):
     """No peer runs, so each process has only the files. Each build also follows itself."""
-    for turn, build in enumerate([release, release, TODAY, TODAY, release, release, TODAY]):
+    for turn, build in enumerate([RELEASE, RELEASE, TODAY, TODAY, RELEASE, RELEASE, TODAY]):
         if turn == 2:
             assert list(scratch.glob("*.plasmid-lock" if option == "path" else "store/*.slot"))
         nodes.open("worker", build, **{option: str(scratch / "store")})
@@ -77,7 +69,6 @@ def test_the_builds_take_turns_with_one_store(release, nodes, option, ending, sc
         nodes.end("worker", ending)
 
 
-@each_release_with_slots
 def test_old_and_new_workers_share_a_directory_and_its_slots(builds, nodes, scratch):
     before, after = builds
     workers = {"a": before, "b": before, "c": after, "d": after}
@@ -98,7 +89,6 @@ def test_old_and_new_workers_share_a_directory_and_its_slots(builds, nodes, scra
         nodes.kill("reader")
 
 
-@each_release_with_slots
 def test_workers_that_are_cut_off_never_use_the_same_slot(builds, nodes, scratch):
     """Two workers in one slot would overwrite each other's adds, because neither sees the other."""
     for _ in range(2):
@@ -121,7 +111,6 @@ def test_workers_that_are_cut_off_never_use_the_same_slot(builds, nodes, scratch
         nodes.kill("reader")
 
 
-@each_release_with_slots
 def test_one_build_keeps_the_other_from_its_state_file(builds, nodes, scratch):
     (before, after), path = builds, str(scratch / "state")
     nodes.open("worker", before, path=path)
@@ -136,7 +125,6 @@ def test_one_build_keeps_the_other_from_its_state_file(builds, nodes, scratch):
 
 @each_store
 @pytest.mark.parametrize("restored", ["all files", "only the data"])
-@each_release_with_slots
 def test_a_backup_of_the_other_build_takes_back_no_add(builds, nodes, option, restored, scratch):
     """A peer has a later add of the backup's slot. The restored process must not overwrite it."""
     before, after = builds

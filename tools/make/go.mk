@@ -10,7 +10,7 @@ go-env := CGO_ENABLED=1 CC="$(CC)" GOTOOLCHAIN=local GOWORK=off
 # link take seconds.
 go-static := cd go && $(go-env) CGO_LDFLAGS="$(CURDIR)/target/debug/libplasmid_ffi.a"
 go-flags := -tags plasmid_static -ldflags=-s
-go-programs := ../examples/member.go ../examples/demo/process.go ../tests/compat/programs/go_api.go
+go-programs := ../examples/member.go ../examples/demo/process.go
 
 # Builds the example that the tests start, and runs the tests. $(1) has further flags for both.
 define go-tests
@@ -37,7 +37,7 @@ test-go-deep: recordings
 		-o ../target/go/signals.test -cpuprofile ../target/go/signals.prof .
 
 lint-go:
-	@wrong=$$($$($(GO) env GOROOT)/bin/gofmt -l go examples tests/compat) \
+	@wrong=$$($$($(GO) env GOROOT)/bin/gofmt -l go examples) \
 		&& test -z "$$wrong" || { echo "Run gofmt -w on: $$wrong" >&2; exit 1; }
 	$(go-static) sh -ec 'for code in . $(go-programs); do $(GO) vet -tags plasmid_static $$code; done'
 else

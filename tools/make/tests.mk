@@ -10,11 +10,8 @@ slow-suites := test-chaos test-python-deep $(mac-suites) test-wasm test-free-thr
 	test-page test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
 long-suites := test-rust-long $(slow-suites)
 deep-suites := test-rust-deep test-model test-dist-native test-wasm-deep test-js-deep $(slow-suites)
-compat-parts := python js c rust cluster stored browser go fleet directories command agent \
-	totals messages frozen gossipers races
-# Only a release that CI does not build has the files that `workers` checks.
-all-compat-parts := $(compat-parts) workers
-chosen-parts := $(or $(ONLY),$(if $(ALL_RELEASES),$(all-compat-parts),$(compat-parts)))
+compat-parts := examples cluster frozen stored browser directories socket_io totals gossipers \
+	command agent messages names fleet
 linters := lint-rust lint-python lint-js lint-go
 
 # Runs the suites $(1) beside each other, also after a failure. $(2) has further variables.
@@ -44,8 +41,8 @@ test: ## Runs the tests for all languages
 lint: ## Runs the formatters, linters and type checkers for all languages
 	@+$(call run-suites,$(linters))
 
-test-compat: ## Checks that the programs, nodes and files of earlier releases still work
-	@+$(call run-suites,$(addprefix compat-,$(chosen-parts)))
+test-compat: ## Checks the programs and peers of the release, and the files of all releases
+	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
 
 test-long: ## Runs the slow tests that fit into CI
 	@+$(call run-suites,$(long-suites))
@@ -54,8 +51,8 @@ test-long: ## Runs the slow tests that fit into CI
 test-ci: ## Runs lint, test-compat and test-long together, as CI does after `make test`
 	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites))
 
-test-deep: ## Runs all slow tests, and test-compat with a build of every release
-	@+$(call run-suites,$(deep-suites) $(all-compat-parts:%=compat-%),ALL_RELEASES=1)
+test-deep: ## Runs all slow tests, and test-compat
+	@+$(call run-suites,$(deep-suites) $(compat-parts:%=compat-%))
 
 like-a-mac := $(CURDIR)/tools/make/like-a-mac
 can-imitate := $(shell $(like-a-mac))
@@ -87,20 +84,19 @@ can-compat := $(and $(filter Linux,$(plasmid_host)),$(wildcard .git),\
 	$(filter false,$(shell git rev-parse --is-shallow-repository 2>/dev/null)))
 
 # tests/compat/README.md describes the parts of `make test-compat`.
-compat-releases: examples test-programs extension $(VENV)/checked $(if $(NODE),js-types wasm)
+compat-release: examples test-programs extension $(VENV)/checked $(if $(NODE),js-types wasm)
 	$(CARGO) fetch -q --locked
 	$(BIN)/python tests/compat/prepare.py
 
-# Writes the archive of the commit RELEASE. The build needs the network, and the nodes must have none.
+# Writes the archive of the release. The build needs the network, and the nodes must have none.
 freeze: $(VENV)/checked
-	cd tests/compat && $(BIN)/python freeze.py build '$(RELEASE)'
-	cd tests/compat && $(isolated) $(BIN)/python freeze.py write '$(RELEASE)'
+	cd tests/compat && $(BIN)/python freeze.py build
+	cd tests/compat && $(isolated) $(BIN)/python freeze.py write
 
-# A busy machine can fail these two parts, so they wait for the others.
-compat-fleet: | $(filter-out compat-fleet compat-races,$(notdir $(MAKECMDGOALS)))
-compat-races: | $(filter-out compat-races,$(notdir $(MAKECMDGOALS)))
+# A busy machine can fail this part, so it waits for the others.
+compat-fleet: | $(filter-out compat-fleet,$(notdir $(MAKECMDGOALS)))
 
-$(all-compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
+$(compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-release)
 ifneq ($(can-compat),)
 	cd tests/compat && CARGO_NET_OFFLINE=true $(isolated) $(BIN)/python -m pytest test_$*.py
 else
@@ -108,7 +104,7 @@ else
 endif
 
 # Without the git history, the chaos test says that it skips the last release.
-chaos-needs := extension test-programs $(VENV)/checked $(if $(can-compat),compat-releases)
+chaos-needs := extension test-programs $(VENV)/checked $(if $(can-compat),compat-release)
 
 test-chaos: $(chaos-needs) ## Runs real processes under random faults
 	$(BIN)/python -m pytest tests/chaos

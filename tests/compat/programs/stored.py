@@ -1,4 +1,4 @@
-"""Writes state files in random runs, and reads them. It works with the package of every release."""
+"""Writes state files in random runs, and reads them."""
 
 import os
 import random
@@ -11,7 +11,6 @@ from pathlib import Path
 
 import plasmid
 
-HAS_SHARED_KEYS = hasattr(plasmid.Host, "shared")
 ID = b"self"
 CLUSTER = b"stored"
 KEYS = [b"key %d" % number for number in range(12)] + [b"\xff\x00", b"k" * 128]
@@ -31,11 +30,8 @@ ENDINGS = {
 
 
 def options(generation, auto_compact):
-    """Return the options of a host, in the spelling of the loaded release."""
     common = {"cluster": CLUSTER, "generation": generation, "nonce": generation, "seed": 1}
-    if HAS_SHARED_KEYS:
-        return common | {"text": False, "pad_datagrams": False, "auto_compact": auto_compact}
-    return common | {"compaction": "auto" if auto_compact else "manual"}
+    return common | {"text": False, "pad_datagrams": False, "auto_compact": auto_compact}
 
 
 class Run:
@@ -102,7 +98,7 @@ class Run:
                     batch.set(other, self.value())
         elif kind == "compact":
             host.compact(rng.randint(0, host.max_version()))
-        elif kind == "shared" and HAS_SHARED_KEYS:
+        elif kind == "shared":
             if self.chance(0.3):
                 host.shared.delete(key)
             else:
@@ -229,7 +225,7 @@ def contents(host):
         found["items", id] = host.items(id)
         found["updates", id] = host.updates(id)
         found["history", id] = [host.history(key, participant=id) for key in KEYS]
-    found["shared keys", None] = sorted(host.shared.items()) if HAS_SHARED_KEYS else []
+    found["shared keys", None] = sorted(host.shared.items())
     return found
 
 
@@ -237,7 +233,7 @@ def expiries(host):
     """Advance the clock, and note the second at which each key expires."""
 
     def keys():
-        shared = [("shared", key) for key in host.shared] if HAS_SHARED_KEYS else []
+        shared = [("shared", key) for key in host.shared]
         return {("own", key) for key in host.keys()} | set(shared)  # noqa: SIM118
 
     deadlines, left = {}, keys()

@@ -1,15 +1,9 @@
-"""Lists the names of a release that only its build can tell. freeze.py records these lists."""
+"""Lists the flags and variables on the help pages of the command."""
 
 import re
-from typing import Any
 
-import c_abi
-import frozen
-import python_api
-import rust_api
 from command_line import CommandLine
-from releases import BUILT_RELEASES, Release
-from remote import Remote
+from releases import RELEASE
 
 # A valid value for each placeholder of the help.
 SAMPLES = {"ADDRESS": "127.0.0.1:0", "ORIGIN": "http://a.test", "STATE": "alive", "TIME": "1s"}
@@ -34,9 +28,9 @@ def variables(help: str) -> set[str]:
     return set(re.findall(r"PLASMID_\w+", help))
 
 
-def of_command(release: Release) -> dict[tuple[str, ...], tuple[set[str], set[str]]]:
-    """Return the flags and variables of the command, and of each subcommand."""
-    command = CommandLine(release, "unused")
+def of_release() -> dict[tuple[str, ...], tuple[set[str], set[str]]]:
+    """Return the flags and variables of the release's command, and of each subcommand."""
+    command = CommandLine(RELEASE, "unused")
     overview = command.output("--help").decode()
     subcommands = re.findall(r"^  ([a-z]+)  ", overview.split("Options:")[0], re.M)
     found = {}
@@ -44,27 +38,3 @@ def of_command(release: Release) -> dict[tuple[str, ...], tuple[set[str], set[st
         help = command.output(*words, "--help").decode()
         found[words] = (spellings(help), variables(help))
     return found
-
-
-def of_python(release: Release) -> python_api.Interface:
-    with Remote(release) as process:
-        process.run("import python_api")
-        return process.run("python_api.of_modules()")
-
-
-def of_c(release: Release) -> set[str]:
-    return c_abi.names(release.lib)
-
-
-def of_rust(release: Release) -> dict[str, set[str]]:
-    return {path.stem: rust_api.names(path) for path in release.home.glob("plasmid*.json")}
-
-
-INTERFACES = {"python": of_python, "c": of_c, "rust": of_rust, "command": of_command}
-
-
-def of(release: Release, interface: str) -> Any:
-    """Describe an interface by the build of the release, or by its archive if it is not built."""
-    if release in BUILT_RELEASES:
-        return INTERFACES[interface](release)
-    return frozen.recorded(release, interface)
