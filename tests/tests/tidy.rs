@@ -2,7 +2,6 @@
 
 mod builds;
 mod code;
-mod deprecated;
 mod docs;
 pub(crate) mod files;
 mod imports;

@@ -37,8 +37,7 @@ fn no_package_adds_features_to_the_dependencies_of_the_library() {
 #[test]
 fn every_crate_contains_the_licence() {
     let licence = fs::read(root().join("LICENSE")).expect("the licence");
-    let parents = [root(), root().join("deprecated")];
-    let entries = parents.iter().flat_map(|parent| fs::read_dir(parent).expect("a directory"));
+    let entries = fs::read_dir(root()).expect("a directory");
     let directories = entries.map(|entry| entry.expect("a file").path());
     let crates: Vec<_> =
         directories.filter(|directory| directory.join("Cargo.toml").exists()).collect();

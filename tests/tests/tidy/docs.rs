@@ -46,8 +46,8 @@ fn all_code_in_the_guide_comes_from_a_file() {
 /// A path is relative to the root of the repository, or to the document.
 #[test]
 fn documents_name_files_that_exist() {
-    let directories = ".ci benches cli core deprecated docs examples ffi fuzz go include js \
-        plasmid python tests tools";
+    let directories = ".ci benches cli core docs examples ffi fuzz go include js plasmid \
+        python tests tools";
     let is_path = |text: &&str| {
         let (first, _) = text.split_once('/').unwrap_or_default();
         directories.split(' ').any(|directory| directory == first) && !text.contains([' ', '*'])
