@@ -76,9 +76,6 @@ mod visitors;
 mod warnings;
 pub mod wire;
 
-// This module comes last, so that the documentation of each type ends with its methods.
-mod deprecated;
-
 pub use batch::Batch;
 pub use config::{Compression, Config, Digests, Limits, LocalState, Ordering, Process};
 pub use error::{Error, Limit};
@@ -110,13 +107,4 @@ pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
 pub use internal::{
     Control, Fanout as Broadcast, Invitation, Lack, Notice, Objection, Pusher, Question, Receipt,
     Scope, SharedWrite, Source,
-};
-
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use deprecated::{
-    changes::ChangeKind,
-    persist::{Checkpoint, Kept, Recovery, Unsaved},
-    slip::Slip,
-    turns::Turns,
 };

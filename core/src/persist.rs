@@ -43,14 +43,12 @@
 
 mod adopt;
 mod checkpoint;
-mod deprecated;
 mod recovery;
 mod saving;
 mod shared_keys;
 mod snapshot;
 
 pub use checkpoint::{Checkpoint, StoredCopies};
-pub use deprecated::{catch_up, set_lagging, shared_due};
 pub use recovery::{Durability, Recovery};
 pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,

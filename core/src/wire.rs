@@ -26,7 +26,6 @@ pub(crate) mod bounds;
 pub(crate) mod call;
 pub(crate) mod checksum;
 pub(crate) mod delta;
-mod deprecated;
 pub(crate) mod digest;
 pub(crate) mod doubts;
 pub(crate) mod entries;
@@ -65,6 +64,3 @@ pub use shared::SharedValue;
 pub use short::{ShortId, cluster_hash, shared_short_id, short_id};
 pub use sketch::{Cell, Sketch};
 pub use want::{Want, WantLine};
-
-#[allow(deprecated)]
-pub use deprecated::{Clean, CleanLine, Piece, StagedLine};

@@ -59,9 +59,6 @@ mod sys;
 mod wake;
 
 #[doc(hidden)]
-pub mod deprecated;
-
-#[doc(hidden)]
 pub use plasmid_core::internal::Throttle;
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, GossiperConfig,
@@ -108,10 +105,6 @@ pub use crate::wait::seen::Answers;
 pub use crate::wait::seen::WaitSeen;
 #[doc(hidden)]
 pub use crate::wake::tickets::Tickets;
-
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::deprecated::{ChangeKind, Checkpoint, Kept, Recovery, Turns, Unsaved, wire};
 
 // Exported for the fuzzer: the ring buffer through which the nodes of one machine share writes.
 #[cfg(feature = "node")]

@@ -4,7 +4,6 @@
 mod budget;
 mod convergence;
 mod crash;
-mod deprecated;
 mod durable;
 mod fleets;
 mod gossiper;

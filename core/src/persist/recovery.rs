@@ -50,7 +50,7 @@ pub struct Recovery {
     has_own: bool,
     /// The durability with which the store was last opened. `None` for a new store.
     last: Option<Durability>,
-    pub(crate) has_ended: bool,
+    has_ended: bool,
     /// Whether the record of the host's first tick has been read.
     has_started: bool,
     /// The configured limit on remembered participants that have departed. `finish` restores it.

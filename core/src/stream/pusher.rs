@@ -143,11 +143,6 @@ impl Pusher {
         self.incoming.take(|_| true)
     }
 
-    /// The control messages that this end has yet to send.
-    pub(crate) fn unsent(&self) -> impl Iterator<Item = &Control> {
-        self.outgoing.iter()
-    }
-
     /// Sends a [`Control::Notice`].
     pub fn notify(&mut self, notice: Notice) {
         self.send(Control::Notice(notice));

@@ -1,6 +1,5 @@
 //! Tests of the crate through its public interface.
 
-mod deprecated;
 mod following;
 mod gossip;
 mod helpers;

@@ -175,24 +175,6 @@ fn a_notice_is_sent_once_with_all_its_flags() {
 }
 
 #[test]
-#[allow(deprecated)]
-fn a_slip_gathers_the_control_messages() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_receipts();
-    link.round();
-    let sender = link.pusher(A);
-    sender.ask(plasmid_core::Question::default());
-    sender.give(plasmid_core::Receipt::default());
-    sender.hand_over(vec![(7, 100)]);
-    assert!(!sender.has_news());
-    sender.notify(plasmid_core::Notice::default());
-    assert!(sender.has_news());
-    link.settle();
-    let slip = link.pusher(B).take_slip();
-    assert!(slip.question.is_some() && slip.receipt.is_some() && slip.notice.is_some());
-    assert_eq!(slip.doubts, [(7, 100)]);
-}
-
-#[test]
 fn a_relay_passes_over_the_changes_of_some_peers() {
     let mut link = Link::agreed();
     link.hosts[B].relay_all_but([short(b"x")].into());

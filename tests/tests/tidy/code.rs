@@ -81,8 +81,7 @@ fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
 
 #[test]
 fn the_parts_of_the_core_extend_neither_the_host_nor_its_state() {
-    let mut files = sources_in("core/src/");
-    files.retain(|file| !file.name.contains("/deprecated/"));
+    let files = sources_in("core/src/");
     let homes = [
         ("impl Host ", "host/ internal.rs stream.rs persist/snapshot.rs"),
         ("impl State ", "state.rs"),
