@@ -101,10 +101,3 @@ pub use shared::refusal::Refusal;
 pub use state::view::View;
 pub use stream::{Exchange, Mode, Rounds, Stream};
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
-
-// Earlier releases had these names in the root.
-#[doc(hidden)]
-pub use internal::{
-    Control, Fanout as Broadcast, Invitation, Lack, Notice, Objection, Pusher, Question, Receipt,
-    Scope, SharedWrite, Source,
-};

@@ -1,7 +1,8 @@
 //! A hostile peer's stream to a host. Every call checks what the host does.
 
+use plasmid_core::internal::{Control, Pusher};
 use plasmid_core::wire::{Cell, Kind};
-use plasmid_core::{Control, Error, Exchange, Host, Mode, Pusher, Rounds, Stream};
+use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Stream};
 
 use crate::craft::{frames, more, number, prefixed, sketch, tag};
 use crate::fuzz::checks::{self, Observed};

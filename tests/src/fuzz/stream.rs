@@ -1,7 +1,8 @@
 //! Connects one host to a series of hostile stream peers and followers.
 
+use plasmid_core::internal::Control;
 use plasmid_core::wire::{Kind, Message};
-use plasmid_core::{Control, Host, Mode, Rounds, Secret};
+use plasmid_core::{Host, Mode, Rounds, Secret};
 
 use crate::checksum;
 use crate::craft::{prefixed, tag, varint};

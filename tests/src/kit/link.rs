@@ -2,7 +2,8 @@
 
 use std::borrow::BorrowMut;
 
-use plasmid_core::{Config, Error, Exchange, Host, Mode, Pusher, Rounds, Stream};
+use plasmid_core::internal::Pusher;
+use plasmid_core::{Config, Error, Exchange, Host, Mode, Rounds, Stream};
 
 use super::hosts::{host, host_with, set};
 use crate::craft::frames;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Batch, Config, Host, Mode, Rounds, Scope};
+use plasmid_core::internal::Scope;
+use plasmid_core::{Batch, Config, Host, Mode, Rounds};
 use plasmid_tests::craft::prefixed;
 use plasmid_tests::kit::{Link, host_with, stream_round};
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Broadcast, Config, Host};
+use plasmid_core::internal::Fanout;
+use plasmid_core::{Config, Host};
 use plasmid_tests::kit::host_with;
 use plasmid_tests::seeds::first_seed;
 
@@ -17,21 +18,21 @@ fn host(id: u8) -> Host {
     host
 }
 
-fn next(broadcast: &mut Broadcast, host: &mut Host) -> Record {
+fn next(broadcast: &mut Fanout, host: &mut Host) -> Record {
     (broadcast.choose_subject(host), broadcast.next(host, |_| true).expect("a change"))
 }
 
 fn apply(host: &mut Host, push: &[u8]) -> bool {
-    let mut terms = Broadcast::terms(host);
+    let mut terms = Fanout::terms(host);
     let plain = terms.unpack(push).expect("a valid push");
-    Broadcast::apply(host, &terms.decode(&plain).expect("a valid push"))
+    Fanout::apply(host, &terms.decode(&plain).expect("a valid push"))
 }
 
 #[test]
 fn a_reader_that_skips_the_replaced_pushes_has_all_own_keys() {
     let (mut rng, mut skipped) = (fastrand::Rng::with_seed(first_seed()), 0);
     let (mut writer, mut reader) = (host(b'a'), host(b'b'));
-    let mut broadcast = Broadcast::new(&mut writer);
+    let mut broadcast = Fanout::new(&mut writer);
     for batch in 0..300_u32 {
         let mut records = Vec::new();
         for _ in 0..rng.u8(1..12) {
@@ -65,7 +66,7 @@ fn a_reader_that_skips_the_replaced_pushes_has_all_own_keys() {
 #[test]
 fn a_share_counts_even_if_it_follows_a_gap() {
     let (mut writer, mut reader) = (host(b'a'), host(b'b'));
-    let mut broadcast = Broadcast::new(&mut writer);
+    let mut broadcast = Fanout::new(&mut writer);
     let [first, _, last] = [b"x", b"y", b"x"].map(|name| {
         writer.add_to_total(b"", name, 1, Duration::from_secs(60)).expect("room for a share");
         next(&mut broadcast, &mut writer).1

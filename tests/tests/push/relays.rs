@@ -1,5 +1,6 @@
 //! Requests to relay, and pushes of the changes of other participants.
 
+use plasmid_core::internal::Notice;
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Mode, Rounds, Status};
 use plasmid_tests::craft::frames;
@@ -161,7 +162,7 @@ fn a_notice_is_sent_once_with_all_its_flags() {
     let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_receipts();
     link.round();
     for bit in 0..4 {
-        let mut notice = plasmid_core::Notice::default();
+        let mut notice = Notice::default();
         [notice.wants_guard, notice.is_warning, notice.is_full, notice.is_spare] =
             [0, 1, 2, 3].map(|flag| flag == bit);
         notice.path = (0..20 * bit).rev().collect();

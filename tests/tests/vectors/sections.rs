@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::wire::{Message, cluster_hash, shared_short_id};
-use plasmid_core::{
-    Config, Control, Host, Invitation, Mode, Notice, Objection, Pusher, Question, Receipt, Rounds,
-    Scope,
+use plasmid_core::internal::{
+    Control, Invitation, Notice, Objection, Pusher, Question, Receipt, Scope,
 };
+use plasmid_core::wire::{Message, cluster_hash, shared_short_id};
+use plasmid_core::{Config, Host, Mode, Rounds};
 use plasmid_tests::craft::{self, tag};
 use plasmid_tests::fuzz::connection::{Connection, Role};
 use plasmid_tests::kit::{A, B, Link};
