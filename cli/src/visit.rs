@@ -150,7 +150,7 @@ impl Visit {
 
     /// Makes shared writes. Prints the warning of the host if one of them has no effect.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut plasmid::core::Host) -> R) -> Result<R> {
-        let (result, warning) = self.host().change(|host| (work(host), host.take_lost_writes()))?;
+        let (result, warning) = self.host().change(|host| (work(host), host.take_warning()))?;
         if let Some(warning) = warning {
             tell(&format!("warning: {warning}"));
         }

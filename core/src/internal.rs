@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use core::panic::AssertUnwindSafe;
 use core::time::Duration;
 
-use crate::error::{Error, Limit};
+use crate::error::Error;
 use crate::gossiper::Gossiper;
 use crate::gossiper::card::announce_stop;
 use crate::ground::clock::TimeSource;
@@ -173,11 +173,6 @@ impl Host {
         self.data.sinks.flow.as_deref().map(Flow::pace)
     }
 
-    /// Sets whether the changes that this host receives can be pushed on to other peers.
-    pub const fn set_relaying(&mut self, is_relaying: bool) {
-        self.data.sinks.outbox.is_relaying = is_relaying;
-    }
-
     /// Stops recording the changes that this host receives, because no peer would get them.
     pub const fn relay_nothing(&mut self) {
         self.data.sinks.outbox.is_relaying = false;
@@ -286,23 +281,9 @@ impl Host {
         self.checks.run(parts, &mut self.warnings);
     }
 
-    // Warnings as texts. Released versions of the crate `plasmid` call these.
-
     /// The text of [`take_warning`](Host::take_warning).
     pub fn take_lost_writes(&mut self) -> Option<String> {
         self.take_warning().as_ref().map(Warning::to_string)
-    }
-
-    /// The limit and the text of [`take_excess_warning`](Host::take_excess_warning).
-    pub fn take_excess(&mut self) -> Option<(Limit, String)> {
-        let warning = self.take_excess_warning()?;
-        let Warning::Excess { limit, .. } = warning else { return None };
-        Some((limit, warning.to_string()))
-    }
-
-    /// Like [`add_warning`](Host::add_warning), with `kind` as the subject.
-    pub fn warn(&mut self, kind: &'static str, text: String) {
-        self.add_warning(Warning::Other { subject: kind.into(), text });
     }
 
     // Visitors.
@@ -315,8 +296,8 @@ impl Host {
         visitors::is_visitor(self.view(), id)
     }
 
-    /// Makes a visitor ask only for the keys in `scope`. Peers of earlier releases send all keys.
-    /// Call this before the first message. It has no effect on any other host.
+    /// Makes a visitor ask only for the keys in `scope`. Call this before the first message. It has
+    /// no effect on any other host.
     pub fn set_scope(&mut self, scope: Scope) {
         self.data.state.view.own_scope = visitors::has_prefix(self.id()).then_some(scope);
     }
@@ -433,7 +414,7 @@ impl Stream {
         self.end.session.is_unsealed
     }
 
-    /// Like `gossip`, for a stream with pushes. An earlier release runs every round in full.
+    /// Like `gossip`, for a stream with pushes.
     pub const fn request_round(&mut self, weight: Weight) {
         self.requested = Some(weight);
     }
@@ -448,13 +429,8 @@ impl Stream {
         self.end.is_within_message()
     }
 
-    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
-    /// accepts. If a full round of gossip is needed, this only records that in the [`Pusher`].
-    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
-        self.push_along(host, |source| wants(source.host));
-    }
-
-    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    /// Like `push`, but pushes the changes whose source `wants` accepts. If a full round of gossip
+    /// is needed, this only records that in the [`Pusher`].
     pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         self.end.push(&mut host.data, wants);
     }
@@ -491,13 +467,7 @@ impl Exchange {
         self.end.is_within_message()
     }
 
-    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
-    /// accepts.
-    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
-        self.push_along(host, |source| wants(source.host));
-    }
-
-    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    /// Like `push`, but pushes the changes whose source `wants` accepts.
     pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         self.end.push(&mut host.data, wants);
     }

@@ -13,7 +13,8 @@ mod rounds;
 pub use clock::Clock;
 pub use forged::{cluster, from, id, ids, inject, short, teach};
 pub use hosts::{
-    answering_host, fill, host, host_with, len, process, set, set_shared, start, value, version,
+    answering_host, fill, host, host_with, len, next_warning, process, set, set_shared, start,
+    value, version,
 };
 pub use link::{A, B, DIRECTIONS, Link, stream_round};
 pub use rounds::{MAX_DATAGRAM, answer, finish_round, gossip, pull, round, sync, try_round};

@@ -170,7 +170,7 @@ impl Pusher {
         self.told.has_more
     }
 
-    /// What the peer has last said about its backlog. An earlier release says nothing.
+    /// What the peer has last said about its backlog.
     pub const fn peer_backlog(&self) -> Backlog {
         self.peer_backlog
     }

@@ -113,11 +113,11 @@ impl Connection {
         match &mut self.end {
             End::Initiator(stream) => {
                 stream.gossip();
-                stream.push_from(host, |_| true);
+                stream.push_along(host, |_| true);
                 stream.transmit(host, usize::MAX)
             }
             End::Responder(exchange) => {
-                exchange.push_from(host, |_| true);
+                exchange.push_along(host, |_| true);
                 exchange.transmit(usize::MAX)
             }
         }

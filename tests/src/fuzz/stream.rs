@@ -21,7 +21,11 @@ pub const ROLES: [Role; 4] =
 /// counts of what the host has accepted and refused.
 pub fn run(pick: &mut Choices, roles: &[Role], max_steps: usize) -> Coverage {
     let (mut host, mut coverage) = (host::target(pick), Coverage::new());
-    host.set_relaying(pick.bool());
+    if pick.bool() {
+        host.relay_all_but([].into());
+    } else {
+        host.relay_nothing();
+    }
     if pick.u8(..4) == 3 {
         let secret = Secret::new(SECRET).expect("32 bytes");
         host.set_secrets(vec![secret]).expect("the limits allow sealed messages");

@@ -61,3 +61,8 @@ pub fn version(host: &Host, id: &[u8]) -> Option<u64> {
 pub fn len(host: &Host, id: &[u8]) -> usize {
     host.participant(id).map_or(0, |copy| copy.len())
 }
+
+/// Takes the text of the host's next warning.
+pub fn next_warning(host: &mut Host) -> Option<String> {
+    host.take_warning().map(|warning| warning.to_string())
+}

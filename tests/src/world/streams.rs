@@ -66,7 +66,7 @@ impl World {
                     exchange.enable_push(host)
                 }
                 if relays[end] {
-                    host.set_relaying(true);
+                    host.relay_all_but([].into());
                 }
             });
         }
@@ -80,13 +80,13 @@ impl World {
         self.machines[hosts[end]].host.change(|host| match (end, relays[end]) {
             (0, false) => stream.push(host),
             (0, true) => {
-                stream.push_from(host, |origin| origin != peer);
+                stream.push_along(host, |source| source.host != peer);
                 if stream.pusher().is_some_and(|pusher| pusher.take_need_for_round()) {
                     stream.gossip();
                 }
             }
             (_, false) => exchange.push(host),
-            (_, true) => exchange.push_from(host, |origin| origin != peer),
+            (_, true) => exchange.push_along(host, |source| source.host != peer),
         });
     }
 

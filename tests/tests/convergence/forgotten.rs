@@ -8,7 +8,7 @@ use std::time::Duration;
 use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, Mode, Rounds};
-use plasmid_tests::kit::{self, A, B, Link, host_with};
+use plasmid_tests::kit::{self, A, B, Link, host_with, next_warning};
 use plasmid_tests::seeds::first_seed;
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
@@ -397,13 +397,13 @@ fn a_host_that_brings_keys_back_from_its_store_warns_with_their_number() {
         for _ in 0..50 {
             rounds(&mut back, &mut sibling, 2);
             meet(&mut back, &mut member);
-            warnings.extend(back.take_lost_writes());
+            warnings.extend(next_warning(&mut back));
         }
         let count = member.view().shared_len() - NEW_KEYS - ["kept"].len();
         assert_eq!(set_aside(&back).len(), TOKENS - count, "the warning must omit these");
         let [warning] = &warnings[..] else { panic!("{warnings:?}") };
         assert!(warning.contains(&format!(" {count} shared keys")), "{warning}");
-        assert!(warning.contains("'token/") && member.take_lost_writes().is_none(), "{warning}");
+        assert!(warning.contains("'token/") && next_warning(&mut member).is_none(), "{warning}");
     }
 }
 
@@ -429,7 +429,7 @@ fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
         rounds(&mut member, &mut peer, 3);
         for host in [&mut member, &mut peer, &mut new] {
             assert!(has(host, &format!("missed/{form}")));
-            assert_eq!(host.take_lost_writes(), None);
+            assert_eq!(next_warning(&mut host), None);
         }
     }
 }

@@ -130,7 +130,7 @@ fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_after
 
     sync(&mut b, c, ALL);
     assert_eq!(read(c, readers[0]), ["last"]);
-    // Like an earlier release, a snapshot has only the departure.
+    // A snapshot has only the departure.
     let mut relay = Host::restore(&b.snapshot(), process(2, 2), Config::default()).expect("a host");
     relay.rename(b"relay").expect("an id");
     sync(&mut relay, d, ALL);

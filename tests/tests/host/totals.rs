@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Error, Host, Limit, Limits, Process, persist};
-use plasmid_tests::kit::gossip;
+use plasmid_tests::kit::{gossip, next_warning};
 use plasmid_tests::seeds::with_seeds;
 use plasmid_tests::values::{self, UPKEEP_END_MS, receive_write, share, share_key};
 
@@ -111,7 +111,7 @@ fn a_call_on_the_shared_map_leaves_a_pack_alone_and_warns() {
         tick(&mut b, 1);
         assert!(call(&mut b, &pack(&a).0));
         assert_eq!((stored(&b), b.shared_write_count()), (7, 0));
-        let warning = b.take_lost_writes().expect("a warning");
+        let warning = next_warning(&mut b).expect("a warning");
         assert!(warning.contains("'hits/#") && warning.contains("`clear_all`"), "{warning}");
     }
 }
@@ -147,7 +147,7 @@ fn a_key_that_only_looks_like_that_of_a_pack_is_ordinary() {
         assert_eq!(a.view().get_shared(&key), Some(&value[..]));
     }
     a.delete_shared(&key).expect("a host that can write");
-    assert_eq!((a.take_lost_writes(), a.view().get_shared(&key)), (None, None));
+    assert_eq!((next_warning(&mut a), a.view().get_shared(&key)), (None, None));
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
         sync(&mut b, &mut a);
         let checkpoint = Checkpoint::new(&mut b);
         receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
-        assert_eq!((b.view().shared_len(), b.take_lost_writes()), (0, None));
+        assert_eq!((b.view().shared_len(), next_warning(&mut b)), (0, None));
 
         let delete = StoredCopies::new(&checkpoint).update(b.view());
         let appended = recover(checkpoint.records().chain([delete]));
@@ -679,7 +679,7 @@ fn an_import_adds_the_shares_of_a_pack_to_those_that_its_key_holds() {
     add(&mut a, 7);
     add(&mut b, 10);
     a.set_shared(&pack(&a).0, &pack(&b).1, Some(MINUTE)).expect("room");
-    assert_eq!((stored(&a), a.take_lost_writes()), (17, None));
+    assert_eq!((stored(&a), next_warning(&mut a)), (17, None));
 }
 
 #[test]

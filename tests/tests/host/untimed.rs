@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::{Config, Host};
-use plasmid_tests::kit::{gossip, host, process};
+use plasmid_tests::kit::{gossip, host, next_warning, process};
 
 const NOW: Duration = Duration::from_secs(1_766_000_000);
 const HOUR: Duration = Duration::from_secs(3600);
@@ -14,10 +14,10 @@ fn set(host: &mut Host, value: &str, ttl: Option<Duration>) {
 
 #[track_caller]
 fn assert_warns(host: &mut Host, what: &str) {
-    let warning = host.take_lost_writes().expect("a warning");
+    let warning = next_warning(&mut host).expect("a warning");
     let expected = format!("this host has made {what} before its first tick");
     assert!(warning.starts_with(&expected), "{warning}");
-    assert_eq!(host.take_lost_writes(), None, "a warning is given once");
+    assert_eq!(next_warning(&mut host), None, "a warning is given once");
 }
 
 #[test]
@@ -26,11 +26,11 @@ fn a_script_that_never_ticks_learns_that_its_write_has_lost() {
     server.tick(NOW);
     set(&mut server, "old", None);
     set(&mut script, "new", None);
-    assert_eq!(script.take_lost_writes(), None);
+    assert_eq!(next_warning(&mut script), None);
     gossip(&mut script, &mut server, 4096);
     assert_eq!(script.view().get_shared(b"flag"), Some(&b"old"[..]));
     assert_warns(&mut script, "a shared write");
-    assert_eq!(server.take_lost_writes(), None);
+    assert_eq!(next_warning(&mut server), None);
 
     // The advice works.
     script.tick(NOW);
@@ -38,7 +38,7 @@ fn a_script_that_never_ticks_learns_that_its_write_has_lost() {
     gossip(&mut script, &mut server, 4096);
     assert_eq!(server.view().get_shared(b"flag"), Some(&b"new"[..]));
     script.tick(NOW + HOUR);
-    assert_eq!(script.take_lost_writes(), None);
+    assert_eq!(next_warning(&mut script), None);
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_restored_host_is_told_that_its_clock_was_outdated() {
         a.tick(NOW + downtime);
         assert_warns(&mut a, "a shared write");
         a.tick(NOW + 2 * HOUR);
-        assert_eq!(a.take_lost_writes(), None);
+        assert_eq!(next_warning(&mut a), None);
     }
 }
 
@@ -80,7 +80,7 @@ fn a_cluster_without_clocks_gets_no_warning() {
     gossip(&mut a, &mut b, 4096);
     (0..20_000).for_each(|turn| set(&mut b, &turn.to_string(), None));
     gossip(&mut a, &mut b, 4096);
-    assert_eq!([a.take_lost_writes(), b.take_lost_writes()], [None, None]);
+    assert_eq!([next_warning(&mut a), next_warning(&mut b)], [None, None]);
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn a_write_that_loses_to_a_clock_that_is_ahead_is_reported_but_a_late_tick_is_no
         set(&mut ahead, "on", None);
         set(&mut a, "off", None);
         gossip(&mut a, &mut ahead, 4096);
-        let names_lead = a.take_lost_writes().map(|text| text.contains("is 3600 s ahead"));
+        let names_lead = next_warning(&mut a).map(|text| text.contains("is 3600 s ahead"));
         assert_eq!(names_lead, (lead == HOUR).then_some(true));
     }
 }
@@ -117,7 +117,7 @@ fn lost_writes_are_reported_at_most_once_a_minute() {
             host.set_shared(&[b'k', second as u8], b"", None).expect("a small value");
         }
         gossip(&mut a, &mut ahead, 4096);
-        a.take_lost_writes().map(|text| text.contains("(and 2 more)"))
+        next_warning(&mut a).map(|text| text.contains("(and 2 more)"))
     });
     assert_eq!(warnings, [Some(false), None, None, Some(true)]);
 }

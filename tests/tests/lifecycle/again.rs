@@ -7,6 +7,7 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, LocalState, Ordering};
 use plasmid_tests::datagrams::{name, process};
 use plasmid_tests::kit;
+use plasmid_tests::kit::next_warning;
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -107,11 +108,11 @@ fn a_host_that_learns_nothing_says_why() {
     device.tick(Duration::from_secs(86_400));
     let mut server = host(1, Config::default());
     rounds([&mut device, &mut server], 1);
-    assert!(device.take_lost_writes().expect("a warning").contains("shows the year 1970"));
-    assert_eq!(server.take_lost_writes(), None);
+    assert!(next_warning(&mut device).expect("a warning").contains("shows the year 1970"));
+    assert_eq!(next_warning(&mut server), None);
 
     rounds([&mut host(2, Config { pad_datagrams: false, ..Config::default() }), &mut server], 1);
-    assert!(server.take_lost_writes().expect("a warning").contains("pad_datagrams"));
+    assert!(next_warning(&mut server).expect("a warning").contains("pad_datagrams"));
 }
 
 #[test]

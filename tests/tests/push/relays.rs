@@ -47,7 +47,7 @@ fn a_request_to_relay_waits_for_the_agreement() {
 /// Returns a link whose responder relays to its initiator.
 fn relaying() -> Link {
     let mut link = Link::agreed();
-    link.hosts[B].set_relaying(true);
+    link.hosts[B].relay_all_but([].into());
     link
 }
 
@@ -58,7 +58,7 @@ fn tell(link: &mut Link, origin: &mut Host) {
 
 /// Delivers one push of the relay, and returns the ids and shared keys in it.
 fn relay(link: &mut Link, wants: impl Fn(u64) -> bool) -> Vec<String> {
-    link.exchange.push_from(&mut link.hosts[B], wants);
+    link.exchange.push_along(&mut link.hosts[B], |source| wants(source.host));
     let bytes = link.exchange.transmit(usize::MAX);
     link.receive(A, &bytes);
     let messages = frames(&bytes).into_iter().map(|frame| Message::decode(frame).expect("valid"));
@@ -99,7 +99,7 @@ fn only_a_relay_pushes_the_changes_of_others() {
     set(&mut x, "k", "v");
     tell(&mut link, &mut x);
     assert_eq!(relay(&mut link, |_| true), [""; 0]);
-    link.hosts[B].set_relaying(true);
+    link.hosts[B].relay_all_but([].into());
     set_shared(&mut x, "k", "v");
     tell(&mut link, &mut x);
     assert_eq!(link.settle().len(), 0, "`push` sends only the host's own writes");
@@ -148,10 +148,10 @@ fn a_large_relayed_change_takes_a_round() {
 }
 
 #[test]
-fn push_from_leaves_the_need_for_a_round_to_the_initiator() {
+fn push_along_leaves_the_need_for_a_round_to_the_initiator() {
     let mut link = Link::agreed();
     link.hosts[A].renew().expect("a new generation");
-    link.stream.push_from(&mut link.hosts[A], |_| true);
+    link.stream.push_along(&mut link.hosts[A], |_| true);
     assert_eq!(link.stream.transmit(&mut link.hosts[A], usize::MAX), b"");
     let pusher = link.pusher(A);
     assert!(pusher.take_need_for_round() && !pusher.take_need_for_round());
