@@ -5,7 +5,8 @@ use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use plasmid::core::{self, StreamTerms};
+use plasmid::core;
+use plasmid::core::internal::StreamTerms;
 use plasmid::{Answer, Host, Mode, Node, Rounds};
 
 use crate::text::now_ms;

@@ -24,7 +24,6 @@ use crate::messages::envelope::ShutdownStage;
 use crate::persist::StoredCopies;
 use crate::round::Excess;
 use crate::round::flow::Flow;
-use crate::round::terms::{StreamTerms, Terms};
 use crate::seal::Secret;
 use crate::shared::key::SharedKey;
 use crate::state::view::View;
@@ -33,7 +32,7 @@ use crate::visitors;
 use crate::warnings::checks::{self, HostParts};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::Message;
+use crate::wire::message::{Kind, Message};
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -42,7 +41,10 @@ pub use crate::data::outbox::Source;
 pub use crate::error::HostError;
 pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
+pub use crate::host::steps::{Applied, Opening};
+pub use crate::messages::queues::ReaderId;
 pub use crate::round::lack::{Lack, Lacks};
+pub use crate::round::terms::{StreamTerms, Terms};
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::{Backlog, Pusher};
 pub use crate::totals::Room;
@@ -394,13 +396,37 @@ impl Participant<'_> {
 
 #[doc(hidden)]
 impl Stream {
-    /// Like `receive_with`, for a host with errors of its own.
-    pub fn receive_through<E: HostError>(
+    /// Like `receive`, but calls `respond` to handle each message, for a host that threads share.
+    pub fn receive_with<E: HostError>(
         &mut self,
         bytes: &[u8],
         respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
     ) -> Result<(), E> {
         self.end.receive(bytes, respond)
+    }
+
+    /// Like [`transmit`](Stream::transmit), but calls `begin` to build a round's first message. Use
+    /// this if threads share the host.
+    ///
+    /// # Errors
+    ///
+    /// The error of `begin`. The next call tries again.
+    pub fn transmit_with<E>(
+        &mut self,
+        max: usize,
+        begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
+    ) -> Result<Vec<u8>, E> {
+        let end = &mut self.end;
+        if let Some(weight) = self.requested
+            && end.can_start_round()
+            && max > 0
+        {
+            end.session.weight = weight;
+            let syn = begin(end.terms(Some(Kind::SynAck)))?;
+            self.requested = None;
+            end.start_round(syn);
+        }
+        Ok(end.outbound.take(max))
     }
 
     /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must
@@ -448,8 +474,8 @@ impl Stream {
 
 #[doc(hidden)]
 impl Exchange {
-    /// Like `receive_with`, for a host with errors of its own.
-    pub fn receive_through<E: HostError>(
+    /// Like `receive`, but calls `respond` to handle each message, for a host that threads share.
+    pub fn receive_with<E: HostError>(
         &mut self,
         bytes: &[u8],
         respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
@@ -508,6 +534,27 @@ impl Terms {
 
 #[doc(hidden)]
 impl Answer {
+    /// Whether the received message came from another process that uses this host's id. Such a
+    /// message is not answered.
+    pub const fn is_for_twin(&self) -> bool {
+        self.is_for_twin
+    }
+
+    /// Whether the received message was a push, which is not part of any round.
+    pub const fn is_for_push(&self) -> bool {
+        self.push.is_some()
+    }
+
+    /// Whether the received message contained updates that were new to this host.
+    pub const fn is_for_news(&self) -> bool {
+        self.cx.is_news
+    }
+
+    /// Whether the received message came from a read-only exchange, which drops all updates.
+    pub const fn is_for_read_only_peer(&self) -> bool {
+        self.features.is_read_only
+    }
+
     /// Whether the received message or this answer has cut the round short.
     pub const fn is_cut(&self) -> bool {
         self.is_cut

@@ -36,7 +36,7 @@
 //!
 //! A [`Gossiper`] starts the rounds of a whole cluster, and notices failed members.
 //! On a byte stream, [`Host::create_stream`] and [`Host::exchange`] run complete rounds of any
-//! size. The module [`wire`] describes the messages.
+//! size. The file `PROTOCOL.md` in this crate describes the messages.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -74,6 +74,7 @@ mod stream;
 mod totals;
 mod visitors;
 mod warnings;
+#[doc(hidden)]
 pub mod wire;
 
 pub use batch::Batch;
@@ -89,15 +90,14 @@ pub use ground::membership::MemberState;
 pub use ground::membership::Status;
 pub use host::Host;
 pub use host::refused::RefusedMessages;
-pub use host::steps::{Answer, Applied, Opening};
+pub use host::steps::Answer;
 pub use maps::log::subject::Update;
 pub use maps::participant::Participant;
 pub use messages::delivery::{Message, MessageKind};
-pub use messages::queues::ReaderId;
-pub use round::terms::{StreamTerms, Terms};
 pub use seal::Secret;
 pub use seal::text::SecretError;
 pub use shared::refusal::Refusal;
 pub use state::view::View;
 pub use stream::{Exchange, Mode, Rounds, Stream};
+#[doc(inline)]
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};

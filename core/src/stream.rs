@@ -27,8 +27,6 @@ use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::host::steps::Answer;
-use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
 use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
@@ -166,20 +164,6 @@ impl Stream {
         self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
     }
 
-    /// Like [`receive`](Stream::receive), but calls `respond` to handle each message. Use this if
-    /// threads share the host.
-    ///
-    /// # Errors
-    ///
-    /// The same as for [`receive`](Stream::receive).
-    pub fn receive_with(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
-        self.end.receive(bytes, respond)
-    }
-
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
@@ -188,30 +172,6 @@ impl Stream {
             Ok::<_, Infallible>(host.build_syn(&terms))
         });
         bytes
-    }
-
-    /// Like [`transmit`](Stream::transmit), but calls `begin` to build a round's first message. Use
-    /// this if threads share the host.
-    ///
-    /// # Errors
-    ///
-    /// The error of `begin`. The next call tries again.
-    pub fn transmit_with<E>(
-        &mut self,
-        max: usize,
-        begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
-    ) -> Result<Vec<u8>, E> {
-        let end = &mut self.end;
-        if let Some(weight) = self.requested
-            && end.can_start_round()
-            && max > 0
-        {
-            end.session.weight = weight;
-            let syn = begin(end.terms(Some(Kind::SynAck)))?;
-            self.requested = None;
-            end.start_round(syn);
-        }
-        Ok(end.outbound.take(max))
     }
 
     /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
@@ -251,20 +211,6 @@ impl Exchange {
     /// the host records the conflict ([`Host::conflicts`]).
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
         self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
-    }
-
-    /// Like [`receive`](Exchange::receive), but calls `respond` to handle each message. Use this if
-    /// threads share the host.
-    ///
-    /// # Errors
-    ///
-    /// The same as for [`Stream::receive`].
-    pub fn receive_with(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
-        self.end.receive(bytes, respond)
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is

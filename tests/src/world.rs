@@ -31,7 +31,8 @@ use std::ops::{Index, IndexMut, Range};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Answer, Error, Host, Message, ReaderId, View};
+use plasmid_core::internal::ReaderId;
+use plasmid_core::{Answer, Error, Host, Message, View};
 
 pub use call::{Call, Map, Op, map_of};
 pub use host::AnyHost;

@@ -84,27 +84,6 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Whether the received message came from another process that uses this host's id. Such a
-    /// message is not answered.
-    pub const fn is_for_twin(&self) -> bool {
-        self.is_for_twin
-    }
-
-    /// Whether the received message was a push, which is not part of any round.
-    pub const fn is_for_push(&self) -> bool {
-        self.push.is_some()
-    }
-
-    /// Whether the received message contained updates that were new to this host.
-    pub const fn is_for_news(&self) -> bool {
-        self.cx.is_news
-    }
-
-    /// Whether the received message came from a read-only exchange, which drops all updates.
-    pub const fn is_for_read_only_peer(&self) -> bool {
-        self.features.is_read_only
-    }
-
     /// Whether the peer will reply to this answer. If not, the round is complete.
     pub const fn asks(&self) -> bool {
         self.cx.asks

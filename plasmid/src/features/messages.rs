@@ -3,7 +3,8 @@
 use std::time::Duration;
 use std::vec;
 
-use plasmid_core::{Message, ReaderId};
+use plasmid_core::Message;
+use plasmid_core::internal::ReaderId;
 
 use crate::error::Error;
 use crate::host::Host;

@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use plasmid_core::internal::{Access, take_steps};
+use plasmid_core::internal::{Access, Terms, take_steps};
 use plasmid_core::wire::{Message, ParticipantDelta};
-use plasmid_core::{Answer, Terms, View};
+use plasmid_core::{Answer, View};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -1,7 +1,7 @@
 //! The two ends of a byte stream, for the thread-safe host.
 
-use plasmid_core::internal::HostError;
-use plasmid_core::{Answer, Mode, Rounds, StreamTerms, Terms};
+use plasmid_core::internal::{HostError, StreamTerms, Terms};
+use plasmid_core::{Answer, Mode, Rounds};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -185,9 +185,8 @@ impl Stream {
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Stream { host, stream, delivery } = self;
         host.check_usable()?;
-        stream.receive_through(bytes, |message, terms| {
-            host.respond_on_stream(delivery, message, terms)
-        })
+        stream
+            .receive_with(bytes, |message, terms| host.respond_on_stream(delivery, message, terms))
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are
@@ -258,9 +257,8 @@ impl Exchange {
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Exchange { host, exchange, delivery } = self;
         host.check_usable()?;
-        exchange.receive_through(bytes, |message, terms| {
-            host.respond_on_stream(delivery, message, terms)
-        })
+        exchange
+            .receive_with(bytes, |message, terms| host.respond_on_stream(delivery, message, terms))
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are

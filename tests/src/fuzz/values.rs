@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, Limits, MemberState, MessageKind, Process, ReaderId};
+use plasmid_core::internal::ReaderId;
+use plasmid_core::{Config, Host, Limits, MemberState, MessageKind, Process};
 
 use crate::fuzz::choices::Choices;
 use crate::fuzz::grammar::Grammar;

@@ -1,7 +1,8 @@
 //! One interface for hosts in memory and hosts with a file.
 
+use plasmid_core::internal::Terms;
 use plasmid_core::wire::Message;
-use plasmid_core::{Answer, Error, Host, Participant, Status, Terms, View};
+use plasmid_core::{Answer, Error, Host, Participant, Status, View};
 
 use super::Call;
 use crate::craft::EVICTED;

@@ -1,6 +1,7 @@
 //! Concurrent handling of several messages, as in a host that is shared between threads.
 
-use plasmid_core::{Answer, Applied, Error, View};
+use plasmid_core::internal::Applied;
+use plasmid_core::{Answer, Error, View};
 
 use super::{Call, Machine, Packet, World};
 

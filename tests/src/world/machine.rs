@@ -3,7 +3,8 @@
 use std::mem;
 
 use plasmid::DurableState;
-use plasmid_core::{Config, Gossiper, Host, Limits, Process, ReaderId, persist};
+use plasmid_core::internal::ReaderId;
+use plasmid_core::{Config, Gossiper, Host, Limits, Process, persist};
 
 use super::{AnyHost, Call, Event, World};
 use crate::disk::SimDisk;

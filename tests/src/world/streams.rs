@@ -1,7 +1,8 @@
 //! Byte streams between hosts, and the loss of their pushes.
 
+use plasmid_core::internal::{Applied, StreamTerms};
 use plasmid_core::wire::{cluster_hash, short_id};
-use plasmid_core::{Answer, Applied, Error, Exchange, Host, Mode, Rounds, Stream, StreamTerms};
+use plasmid_core::{Answer, Error, Exchange, Host, Mode, Rounds, Stream};
 
 use super::host::{staged_answer, staged_syn};
 use super::workload::flip_bit;

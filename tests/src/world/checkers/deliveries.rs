@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plasmid_core::{Host, Message, MessageKind, ReaderId};
+use plasmid_core::internal::ReaderId;
+use plasmid_core::{Host, Message, MessageKind};
 
 use crate::world::host::own;
 use crate::world::messages::{LABEL_LEN, LABEL_START};
