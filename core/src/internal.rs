@@ -32,7 +32,7 @@ use crate::visitors;
 use crate::warnings::checks::{self, HostParts};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::Message;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -416,17 +416,7 @@ impl Stream {
         max: usize,
         begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
     ) -> Result<Vec<u8>, E> {
-        let end = &mut self.end;
-        if let Some(weight) = self.requested
-            && end.can_start_round()
-            && max > 0
-        {
-            end.session.weight = weight;
-            let syn = begin(end.terms(Some(Kind::SynAck)))?;
-            self.requested = None;
-            end.start_round(syn);
-        }
-        Ok(end.outbound.take(max))
+        self.next_bytes(max, begin)
     }
 
     /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must

@@ -27,6 +27,7 @@ use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
 use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
@@ -167,11 +168,30 @@ impl Stream {
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
-        let Ok(bytes) = self.transmit_with(max, |terms| {
+        let Ok(bytes) = self.next_bytes(max, |terms| {
             let terms = host.view().stream_terms(terms);
             Ok::<_, Infallible>(host.build_syn(&terms))
         });
         bytes
+    }
+
+    /// Returns up to `max` bytes. If a requested round can start, `begin` builds its first message.
+    pub(crate) fn next_bytes<E>(
+        &mut self,
+        max: usize,
+        begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
+    ) -> Result<Vec<u8>, E> {
+        let end = &mut self.end;
+        if let Some(weight) = self.requested
+            && end.can_start_round()
+            && max > 0
+        {
+            end.session.weight = weight;
+            let syn = begin(end.terms(Some(Kind::SynAck)))?;
+            self.requested = None;
+            end.start_round(syn);
+        }
+        Ok(end.outbound.take(max))
     }
 
     /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
