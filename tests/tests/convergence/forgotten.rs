@@ -429,7 +429,7 @@ fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
         rounds(&mut member, &mut peer, 3);
         for host in [&mut member, &mut peer, &mut new] {
             assert!(has(host, &format!("missed/{form}")));
-            assert_eq!(next_warning(&mut host), None);
+            assert_eq!(next_warning(host), None);
         }
     }
 }

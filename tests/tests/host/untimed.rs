@@ -14,10 +14,10 @@ fn set(host: &mut Host, value: &str, ttl: Option<Duration>) {
 
 #[track_caller]
 fn assert_warns(host: &mut Host, what: &str) {
-    let warning = next_warning(&mut host).expect("a warning");
+    let warning = next_warning(host).expect("a warning");
     let expected = format!("this host has made {what} before its first tick");
     assert!(warning.starts_with(&expected), "{warning}");
-    assert_eq!(next_warning(&mut host), None, "a warning is given once");
+    assert_eq!(next_warning(host), None, "a warning is given once");
 }
 
 #[test]

@@ -6,8 +6,7 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, LocalState, Ordering};
 use plasmid_tests::datagrams::{name, process};
-use plasmid_tests::kit;
-use plasmid_tests::kit::next_warning;
+use plasmid_tests::kit::{self, next_warning};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
