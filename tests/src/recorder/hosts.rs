@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use plasmid::core::{Host as Core, Secret, Status};
 use plasmid::{
-    Batch, Change, DurableState, Error, FileError, Filter, Host, MemberState, Options, Participant,
-    Update,
+    Batch, Change, DurableState, Error, FileError, Filter, Host, MemberState, OptionValue,
+    Participant, Settings, Update, new_process,
 };
 
 use super::value::Value::{Bytes, Flag, List, Number, Signed, Word};
@@ -19,19 +19,26 @@ impl Recorder {
         arguments: &[Value],
         options: &[Setting<'_>],
     ) -> Outcome {
-        let mut given = Options::default();
+        let mut settings = Settings::new();
+        let mut process = new_process()?;
+        let mut is_relaxed = false;
         let (mut path, mut content, mut writes_per_minute) = (None, None, 0);
         for (name, value) in options {
             match (*name, value) {
-                ("cluster", Bytes(cluster)) => given.config.cluster = cluster.clone(),
-                ("secrets", Bytes(secret)) => given.config.secrets = vec![Secret::new(secret)?],
+                ("generation", Number(generation)) => process.generation = *generation,
+                ("nonce", Number(nonce)) => process.nonce = *nonce,
+                ("seed", Number(seed)) => process.seed = *seed,
+                ("relaxed", Flag(flag)) => is_relaxed = *flag,
                 ("path", Word(word)) => path = Some(word.clone()),
                 ("content", Bytes(bytes)) => content = Some(bytes.clone()),
                 ("writes_per_minute", Number(desired)) => writes_per_minute = *desired,
-                _ => given.set(name, number(name, value)?).map_err(|error| error.to_string())?,
+                _ => {
+                    let value = option_value(name, value)?;
+                    settings.set(name, value).map_err(|error| error.to_string())?;
+                }
             }
         }
-        let (process, config) = (given.process()?, given.config);
+        let config = settings.config();
         let host = match (verb, arguments, &path) {
             ("restore", [Bytes(snapshot)], None) => {
                 Core::restore(snapshot, process, config)?.into()
@@ -44,7 +51,7 @@ impl Recorder {
                 let disk = self.disks.entry(path.clone()).or_default().clone();
                 content.into_iter().for_each(|content| disk.put(content));
                 let state = DurableState::on(disk).with_process(process);
-                Host::open(id, config, if given.is_relaxed { state.relaxed() } else { state })?
+                Host::open(id, config, if is_relaxed { state.relaxed() } else { state })?
             }
             _ => return Err(unknown(verb, arguments)),
         };
@@ -62,16 +69,16 @@ impl Recorder {
     }
 }
 
-/// Converts the value of an option to the number that `Options::set` expects.
-fn number(name: &str, value: &Value) -> Result<u64, String> {
-    let words = Options::words(name).unwrap_or_default();
-    let found = match value {
-        Number(number) => Some(*number),
-        Flag(flag) if words.contains(&"on") => Some(u64::from(*flag)),
-        Word(word) => words.iter().position(|known| known == word).map(|place| place as u64),
-        _ => None,
-    };
-    found.ok_or_else(|| format!("unknown option {name}={value}"))
+/// Converts the value of an option for [`Settings::set`].
+fn option_value(name: &str, value: &Value) -> Result<OptionValue, Failure> {
+    Ok(match (name, value) {
+        ("secrets", Bytes(secret)) => OptionValue::Secrets(vec![Secret::new(secret)?]),
+        (_, Bytes(bytes)) => OptionValue::Bytes(bytes.clone()),
+        (_, Number(number)) => OptionValue::Number(*number),
+        (_, Flag(flag)) => OptionValue::Flag(*flag),
+        (_, Word(word)) => OptionValue::Text(word.clone()),
+        _ => return Err(Failure::Fault(format!("unknown option {name}={value}"))),
+    })
 }
 
 /// Executes a call on an open host.
