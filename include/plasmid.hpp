@@ -87,11 +87,9 @@
 
 #include "plasmid.h"
 
-// Xlib, Apple's AssertMacros.h and curses define these macros. The end of this file restores them.
-#pragma push_macro("Status")
+// Apple's AssertMacros.h and curses define these macros. The end of this file restores them.
 #pragma push_macro("check")
 #pragma push_macro("timeout")
-#undef Status
 #undef check
 #undef timeout
 
@@ -132,9 +130,6 @@ constexpr bool is_fixed<C, std::void_t<decltype(std::tuple_size<C>::value)>> = t
 
 }  // namespace detail
 
-/// A view of an id, key or value, defined below.
-class View;
-
 /// A non-owning view of a message or snapshot, for use as a parameter: `{buffer, length}`, or a
 /// container such as Bytes or std::string. Arrays and C strings are rejected, because their size is
 /// not necessarily the length of the message.
@@ -152,12 +147,6 @@ class Data {
 
   /// The number of bytes.
   constexpr std::size_t size() const noexcept { return size_; }
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: pass `{view.data(), view.size()}`.
-  template <typename V, std::enable_if_t<std::is_same_v<V, View>, int> = 0>
-  PLASMID_DEPRECATED("pass {view.data(), view.size()}") Data(const V& view) noexcept;
 
  private:
   const void* data_;
@@ -594,44 +583,6 @@ class Config {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_config* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-#define PLASMID_OLD_SETTER(name, Type, advice)           \
-  PLASMID_DEPRECATED(advice) Config& name(Type value) &; \
-  PLASMID_DEPRECATED(advice) Config name(Type value) &&;
-
-  /// Deprecated: use set_compression.
-  PLASMID_OLD_SETTER(set_compress, bool, "use set_compression")
-  /// Deprecated: use set_tombstone_age.
-  PLASMID_OLD_SETTER(set_tombstone_age_ms, std::uint64_t, "use set_tombstone_age")
-  /// Deprecated: use set_evict_after.
-  PLASMID_OLD_SETTER(set_evict_after_ms, std::uint64_t, "use set_evict_after")
-  /// Deprecated: use set_generation_ahead.
-  PLASMID_OLD_SETTER(set_generation_ahead_ms, std::uint64_t, "use set_generation_ahead")
-  /// Deprecated: use set_max_key_bytes.
-  PLASMID_OLD_SETTER(set_key_bytes, std::uint64_t, "use set_max_key_bytes")
-  /// Deprecated: use set_max_value_bytes.
-  PLASMID_OLD_SETTER(set_value_bytes, std::uint64_t, "use set_max_value_bytes")
-  /// Deprecated: use set_max_message_bytes.
-  PLASMID_OLD_SETTER(set_message_bytes, std::uint64_t, "use set_max_message_bytes")
-  /// Deprecated: use set_max_participants.
-  PLASMID_OLD_SETTER(set_participants, std::uint64_t, "use set_max_participants")
-  /// Deprecated: use set_max_keys_per_participant.
-  PLASMID_OLD_SETTER(set_keys_per_participant, std::uint64_t, "use set_max_keys_per_participant")
-  /// Deprecated: use set_max_participant_bytes.
-  PLASMID_OLD_SETTER(set_participant_bytes, std::uint64_t, "use set_max_participant_bytes")
-  /// Deprecated: use set_max_state_bytes.
-  PLASMID_OLD_SETTER(set_state_bytes, std::uint64_t, "use set_max_state_bytes")
-  /// Deprecated: use set_max_departed.
-  PLASMID_OLD_SETTER(set_departed, std::uint64_t, "use set_max_departed")
-  /// Deprecated: use set_max_fragment_bytes.
-  PLASMID_OLD_SETTER(set_fragment_bytes, std::uint64_t, "use set_max_fragment_bytes")
-  /// Deprecated: use set_max_change_records.
-  PLASMID_OLD_SETTER(set_change_records, std::uint64_t, "use set_max_change_records")
-  /// Deprecated: remove the call: it has no effect.
-  PLASMID_OLD_SETTER(set_remembered_deletes, std::uint64_t, "remove the call: it has no effect")
-#undef PLASMID_OLD_SETTER
-
  private:
   Config& check(plasmid_status status) {
     detail::check(status, handle());
@@ -668,23 +619,6 @@ struct Answer {
   bool again = false;
   /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
   plasmid_status status = PLASMID_OK;
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") operator Bytes() const;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t* data() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") std::size_t size() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") bool empty() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator begin() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator end() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t& operator[](std::size_t at) const;
 };
 
 /// The direction of sync on a stream.
@@ -735,13 +669,6 @@ struct Participant {
   Presence presence;
   /// The time since the participant was last known to be alive, if known. See Host::last_heard.
   std::optional<std::chrono::milliseconds> last_heard;
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator const std::string&() const noexcept;
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator View() const noexcept;
 };
 
 /// One value of a key, or its deletion.
@@ -838,15 +765,6 @@ class Shared;
 class Messages;
 /// Named sums to which every member can add.
 class Totals;
-/// Deprecated: see "Deprecated names" at the end of plasmid.hpp.
-struct ChangesPage;
-
-// Ignoring the result of Host::receive is deprecated.
-#ifdef PLASMID_WARN_DEPRECATED
-#define PLASMID_NODISCARD_ANSWER [[nodiscard]]
-#else
-#define PLASMID_NODISCARD_ANSWER
-#endif
 
 /// The state of one participant: its own map, which only this host can write, copies of the maps of
 /// all other participants, and the shared map. A host is thread-safe.
@@ -928,7 +846,7 @@ class Host {
   /// - PLASMID_FOREIGN: the message belongs to another cluster.
   /// - PLASMID_UNSEALED, PLASMID_UNKNOWN_SECRET: the sender's secrets do not match.
   /// - PLASMID_LIMIT: the message is too long.
-  PLASMID_NODISCARD_ANSWER Answer receive(Data data, std::size_t budget = datagram_bytes) {
+  [[nodiscard]] Answer receive(Data data, std::size_t budget = datagram_bytes) {
     Answer answer = try_receive(data, budget);
     check(answer.status);
     return answer;
@@ -1287,28 +1205,6 @@ class Host {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_host* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use key_count.
-  PLASMID_DEPRECATED("use key_count") std::size_t len(View participant) const;
-  /// Deprecated: use max_message_bytes.
-  PLASMID_DEPRECATED("use max_message_bytes") std::size_t message_bytes() const;
-  /// Deprecated: use presence.
-  PLASMID_DEPRECATED("use presence") std::optional<Presence> status(View participant) const;
-  /// Deprecated: use compacted_version.
-  PLASMID_DEPRECATED("use compacted_version")
-  std::optional<std::uint64_t> gc_version(View participant) const;
-  /// Deprecated: pass a std::chrono::system_clock::time_point.
-  PLASMID_DEPRECATED("pass a std::chrono::system_clock::time_point")
-  void tick(std::uint64_t now_ms);
-  /// Deprecated: pass a std::chrono duration.
-  PLASMID_DEPRECATED("pass a std::chrono duration")
-  std::uint64_t set_expiring(View key, View value, std::uint64_t ttl_ms);
-  /// Deprecated: keep the reader from changes(prefix, participant).
-  PLASMID_DEPRECATED("keep the reader from changes(prefix, participant)")
-  ChangesPage changes(View cursor, std::size_t limit, View prefix = View("", 0),
-                      View participant = View("", 0)) const;
-
  private:
   /// Collect the values of the iterator that `create` makes for `key`.
   template <typename Create>
@@ -1380,8 +1276,6 @@ class Host {
 
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
 };
-
-#undef PLASMID_NODISCARD_ANSWER
 
 // ---- The gossiper -------------------------------------------------------------------------------
 //
@@ -2624,192 +2518,11 @@ class Node {
   Host host_;
 };
 
-// ---- Deprecated names ---------------------------------------------------------------------------
-//
-// These names of the first release keep working. New programs do not need them. C++ requires that
-// members are declared in their classes, but all definitions are here.
-//
-// They cause no warnings by default, so that builds with -Werror keep working too. To get a warning
-// that names the replacement for each use, compile with -DPLASMID_WARN_DEPRECATED.
-
-#if defined(__GNUC__)
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-#endif
-
-namespace detail {
-
-/// Earlier releases also took the `_error` function of the handle.
-template <typename Handle, typename ErrorFunction>
-void check(plasmid_status status, const Handle* handle, ErrorFunction) {
-  check(status, handle);
-}
-
-}  // namespace detail
-
-/// Deprecated: use Presence.
-PLASMID_DEPRECATED("use Presence") typedef Presence Status;
-
-/// One page of changes, as returned by the deprecated overload of Host::changes.
-struct ChangesPage {
-  /// The changes, in the order in which to apply them.
-  std::vector<Change> list;
-  /// The cursor at which the next page starts.
-  Bytes cursor;
-  /// Whether more changes are available now.
-  bool more = false;
-
-  /// The first change.
-  std::vector<Change>::const_iterator begin() const noexcept { return list.begin(); }
-  /// The end of the changes.
-  std::vector<Change>::const_iterator end() const noexcept { return list.end(); }
-};
-
-/// The first release takes messages and snapshots as View.
-template <typename V, std::enable_if_t<std::is_same_v<V, View>, int>>
-Data::Data(const V& view) noexcept : Data(view.data(), view.size()) {}
-
-/// In the first release, Host::participants returns ids, so a Participant converts to its id.
-inline Participant::operator const std::string&() const noexcept { return id; }
-/// The id, as an argument.
-inline Participant::operator View() const noexcept { return id; }
-
-/// In the first release, Host::receive returns Bytes, so an Answer can be read like its message.
-inline Answer::operator Bytes() const { return message; }
-/// The bytes of the message.
-inline const std::uint8_t* Answer::data() const noexcept { return message.data(); }
-/// The length of the message.
-inline std::size_t Answer::size() const noexcept { return message.size(); }
-/// Whether the message is empty.
-inline bool Answer::empty() const noexcept { return message.empty(); }
-/// The start of the message.
-inline Bytes::const_iterator Answer::begin() const noexcept { return message.begin(); }
-/// The end of the message.
-inline Bytes::const_iterator Answer::end() const noexcept { return message.end(); }
-/// One byte of the message.
-inline const std::uint8_t& Answer::operator[](std::size_t at) const { return message[at]; }
-
-#define PLASMID_OLD_SETTER(name, Type)                                       \
-  inline Config& Config::name(Type value) & {                                \
-    return check(plasmid_config_##name(handle(), value));                    \
-  }                                                                          \
-  inline Config Config::name(Type value) && { return std::move(name(value)); }
-
-/// See plasmid_config_set_compress.
-PLASMID_OLD_SETTER(set_compress, bool)
-/// See plasmid_config_set_tombstone_age_ms.
-PLASMID_OLD_SETTER(set_tombstone_age_ms, std::uint64_t)
-/// See plasmid_config_set_evict_after_ms.
-PLASMID_OLD_SETTER(set_evict_after_ms, std::uint64_t)
-/// See plasmid_config_set_generation_ahead_ms.
-PLASMID_OLD_SETTER(set_generation_ahead_ms, std::uint64_t)
-/// See plasmid_config_set_key_bytes.
-PLASMID_OLD_SETTER(set_key_bytes, std::uint64_t)
-/// See plasmid_config_set_value_bytes.
-PLASMID_OLD_SETTER(set_value_bytes, std::uint64_t)
-/// See plasmid_config_set_message_bytes.
-PLASMID_OLD_SETTER(set_message_bytes, std::uint64_t)
-/// See plasmid_config_set_participants.
-PLASMID_OLD_SETTER(set_participants, std::uint64_t)
-/// See plasmid_config_set_keys_per_participant.
-PLASMID_OLD_SETTER(set_keys_per_participant, std::uint64_t)
-/// See plasmid_config_set_participant_bytes.
-PLASMID_OLD_SETTER(set_participant_bytes, std::uint64_t)
-/// See plasmid_config_set_state_bytes.
-PLASMID_OLD_SETTER(set_state_bytes, std::uint64_t)
-/// See plasmid_config_set_departed.
-PLASMID_OLD_SETTER(set_departed, std::uint64_t)
-/// See plasmid_config_set_fragment_bytes.
-PLASMID_OLD_SETTER(set_fragment_bytes, std::uint64_t)
-/// See plasmid_config_set_change_records.
-PLASMID_OLD_SETTER(set_change_records, std::uint64_t)
-/// See plasmid_config_set_remembered_deletes.
-PLASMID_OLD_SETTER(set_remembered_deletes, std::uint64_t)
-#undef PLASMID_OLD_SETTER
-
-/// The old name of key_count.
-inline std::size_t Host::len(View participant) const { return key_count(participant); }
-
-/// The old name of max_message_bytes.
-inline std::size_t Host::message_bytes() const { return max_message_bytes(); }
-
-/// The old name of presence.
-inline std::optional<Presence> Host::status(View participant) const {
-  return presence(participant);
-}
-
-/// The old name of compacted_version.
-inline std::optional<std::uint64_t> Host::gc_version(View participant) const {
-  return compacted_version(participant);
-}
-
-/// Takes the Unix time in milliseconds.
-inline void Host::tick(std::uint64_t now_ms) { check(plasmid_host_tick(handle(), now_ms)); }
-
-/// Takes the TTL in milliseconds.
-inline std::uint64_t Host::set_expiring(View key, View value, std::uint64_t ttl_ms) {
-  return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
-                        value.size(), ttl_ms);
-}
-
-/// Returns about `limit` changes since `cursor`, or from the start if `cursor` is empty. Throws
-/// PLASMID_CURSOR if the cursor is unusable.
-inline ChangesPage Host::changes(View cursor, std::size_t limit, View prefix,
-                                 View participant) const {
-  const auto slice = [](View view) {
-    return plasmid_slice{static_cast<const char*>(view.data()), view.size()};
-  };
-  const plasmid_changes_options options{slice(prefix), slice(participant), slice(cursor),
-                                        limit == 0 ? 1 : limit};
-  plasmid_changes* made = nullptr;
-  const auto created = plasmid_host_changes(handle(), &options, &made);
-  Changes reader(made);
-  check(created);
-  const auto has_more = [&] {
-    std::uint32_t flag = 0;
-    detail::check(plasmid_changes_more(made, &flag), made);
-    return flag != 0;
-  };
-  const auto position = [&] {
-    Bytes bytes;
-    const auto copy = [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_changes_cursor(made, out, capacity, length);
-    };
-    detail::check(detail::read(bytes, copy), made);
-    return bytes;
-  };
-
-  ChangesPage page;
-  page.more = has_more();
-  page.cursor = position();
-  if (!page.more) return page;
-  // The reader's cursor stays at the start of its page until the whole page has been read.
-  const Bytes start = page.cursor;
-  for (const auto& change : reader) {
-    if (change.kind == ChangeKind::reset) {
-      detail::fail(Error(PLASMID_CURSOR,
-                         "the cursor is too old or not from this host: discard what you have "
-                         "read, and start again with an empty cursor. For a prefix, call "
-                         "changes(prefix) without a limit"));
-    }
-    page.list.push_back(change);
-    page.cursor = position();
-    if (page.cursor != start) break;
-  }
-  page.more = has_more();
-  return page;
-}
-
-#if defined(__GNUC__)
-#pragma GCC diagnostic pop
-#endif
-
 #ifndef __cpp_exceptions
 }  // namespace without_exceptions
 #endif
 }  // namespace plasmid
 
-#pragma pop_macro("Status")
 #pragma pop_macro("check")
 #pragma pop_macro("timeout")
 

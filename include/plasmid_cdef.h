@@ -1,6 +1,6 @@
 /*
  * The declarations of plasmid.h for loaders without a preprocessor, such as LuaJIT's `ffi.cdef`.
- * plasmid.h documents them. Deprecated names are omitted.
+ * plasmid.h documents them.
  *
  * `PLASMID_ALL` is missing, because an enumerator has only 32 bits. In LuaJIT, write `-1ULL`.
  *

@@ -32,9 +32,6 @@ constexpr bool is_fixed<C, std::void_t<decltype(std::tuple_size<C>::value)>> = t
 
 }  // namespace detail
 
-/// A view of an id, key or value, defined below.
-class View;
-
 /// A non-owning view of a message or snapshot, for use as a parameter: `{buffer, length}`, or a
 /// container such as Bytes or std::string. Arrays and C strings are rejected, because their size is
 /// not necessarily the length of the message.
@@ -52,12 +49,6 @@ class Data {
 
   /// The number of bytes.
   constexpr std::size_t size() const noexcept { return size_; }
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: pass `{view.data(), view.size()}`.
-  template <typename V, std::enable_if_t<std::is_same_v<V, View>, int> = 0>
-  PLASMID_DEPRECATED("pass {view.data(), view.size()}") Data(const V& view) noexcept;
 
  private:
   const void* data_;

@@ -270,44 +270,6 @@ class Config {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_config* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-#define PLASMID_OLD_SETTER(name, Type, advice)           \
-  PLASMID_DEPRECATED(advice) Config& name(Type value) &; \
-  PLASMID_DEPRECATED(advice) Config name(Type value) &&;
-
-  /// Deprecated: use set_compression.
-  PLASMID_OLD_SETTER(set_compress, bool, "use set_compression")
-  /// Deprecated: use set_tombstone_age.
-  PLASMID_OLD_SETTER(set_tombstone_age_ms, std::uint64_t, "use set_tombstone_age")
-  /// Deprecated: use set_evict_after.
-  PLASMID_OLD_SETTER(set_evict_after_ms, std::uint64_t, "use set_evict_after")
-  /// Deprecated: use set_generation_ahead.
-  PLASMID_OLD_SETTER(set_generation_ahead_ms, std::uint64_t, "use set_generation_ahead")
-  /// Deprecated: use set_max_key_bytes.
-  PLASMID_OLD_SETTER(set_key_bytes, std::uint64_t, "use set_max_key_bytes")
-  /// Deprecated: use set_max_value_bytes.
-  PLASMID_OLD_SETTER(set_value_bytes, std::uint64_t, "use set_max_value_bytes")
-  /// Deprecated: use set_max_message_bytes.
-  PLASMID_OLD_SETTER(set_message_bytes, std::uint64_t, "use set_max_message_bytes")
-  /// Deprecated: use set_max_participants.
-  PLASMID_OLD_SETTER(set_participants, std::uint64_t, "use set_max_participants")
-  /// Deprecated: use set_max_keys_per_participant.
-  PLASMID_OLD_SETTER(set_keys_per_participant, std::uint64_t, "use set_max_keys_per_participant")
-  /// Deprecated: use set_max_participant_bytes.
-  PLASMID_OLD_SETTER(set_participant_bytes, std::uint64_t, "use set_max_participant_bytes")
-  /// Deprecated: use set_max_state_bytes.
-  PLASMID_OLD_SETTER(set_state_bytes, std::uint64_t, "use set_max_state_bytes")
-  /// Deprecated: use set_max_departed.
-  PLASMID_OLD_SETTER(set_departed, std::uint64_t, "use set_max_departed")
-  /// Deprecated: use set_max_fragment_bytes.
-  PLASMID_OLD_SETTER(set_fragment_bytes, std::uint64_t, "use set_max_fragment_bytes")
-  /// Deprecated: use set_max_change_records.
-  PLASMID_OLD_SETTER(set_change_records, std::uint64_t, "use set_max_change_records")
-  /// Deprecated: remove the call: it has no effect.
-  PLASMID_OLD_SETTER(set_remembered_deletes, std::uint64_t, "remove the call: it has no effect")
-#undef PLASMID_OLD_SETTER
-
  private:
   Config& check(plasmid_status status) {
     detail::check(status, handle());

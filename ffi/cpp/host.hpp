@@ -32,15 +32,6 @@ class Shared;
 class Messages;
 /// Named sums to which every member can add.
 class Totals;
-/// Deprecated: see "Deprecated names" at the end of plasmid.hpp.
-struct ChangesPage;
-
-// Ignoring the result of Host::receive is deprecated.
-#ifdef PLASMID_WARN_DEPRECATED
-#define PLASMID_NODISCARD_ANSWER [[nodiscard]]
-#else
-#define PLASMID_NODISCARD_ANSWER
-#endif
 
 /// The state of one participant: its own map, which only this host can write, copies of the maps of
 /// all other participants, and the shared map. A host is thread-safe.
@@ -122,7 +113,7 @@ class Host {
   /// - PLASMID_FOREIGN: the message belongs to another cluster.
   /// - PLASMID_UNSEALED, PLASMID_UNKNOWN_SECRET: the sender's secrets do not match.
   /// - PLASMID_LIMIT: the message is too long.
-  PLASMID_NODISCARD_ANSWER Answer receive(Data data, std::size_t budget = datagram_bytes) {
+  [[nodiscard]] Answer receive(Data data, std::size_t budget = datagram_bytes) {
     Answer answer = try_receive(data, budget);
     check(answer.status);
     return answer;
@@ -481,28 +472,6 @@ class Host {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_host* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use key_count.
-  PLASMID_DEPRECATED("use key_count") std::size_t len(View participant) const;
-  /// Deprecated: use max_message_bytes.
-  PLASMID_DEPRECATED("use max_message_bytes") std::size_t message_bytes() const;
-  /// Deprecated: use presence.
-  PLASMID_DEPRECATED("use presence") std::optional<Presence> status(View participant) const;
-  /// Deprecated: use compacted_version.
-  PLASMID_DEPRECATED("use compacted_version")
-  std::optional<std::uint64_t> gc_version(View participant) const;
-  /// Deprecated: pass a std::chrono::system_clock::time_point.
-  PLASMID_DEPRECATED("pass a std::chrono::system_clock::time_point")
-  void tick(std::uint64_t now_ms);
-  /// Deprecated: pass a std::chrono duration.
-  PLASMID_DEPRECATED("pass a std::chrono duration")
-  std::uint64_t set_expiring(View key, View value, std::uint64_t ttl_ms);
-  /// Deprecated: keep the reader from changes(prefix, participant).
-  PLASMID_DEPRECATED("keep the reader from changes(prefix, participant)")
-  ChangesPage changes(View cursor, std::size_t limit, View prefix = View("", 0),
-                      View participant = View("", 0)) const;
-
  private:
   /// Collect the values of the iterator that `create` makes for `key`.
   template <typename Create>
@@ -574,7 +543,5 @@ class Host {
 
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
 };
-
-#undef PLASMID_NODISCARD_ANSWER
 
 }  // namespace plasmid

@@ -20,23 +20,6 @@ struct Answer {
   bool again = false;
   /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
   plasmid_status status = PLASMID_OK;
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") operator Bytes() const;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t* data() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") std::size_t size() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") bool empty() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator begin() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator end() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t& operator[](std::size_t at) const;
 };
 
 /// The direction of sync on a stream.
@@ -87,13 +70,6 @@ struct Participant {
   Presence presence;
   /// The time since the participant was last known to be alive, if known. See Host::last_heard.
   std::optional<std::chrono::milliseconds> last_heard;
-
-  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
-
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator const std::string&() const noexcept;
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator View() const noexcept;
 };
 
 /// One value of a key, or its deletion.

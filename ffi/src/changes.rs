@@ -148,12 +148,6 @@ impl ChangeReader {
         })
     }
 
-    /// Returns whether there is an unread change, without consuming it.
-    pub(crate) fn has_next(&mut self) -> Result<bool, Error> {
-        self.advance()?;
-        Ok(self.page.is_some())
-    }
-
     /// Makes `page` a page with an unread change, or `None` at the end of the feed.
     fn advance(&mut self) -> Result<(), Error> {
         let mut more = self.page.is_none();

@@ -6,8 +6,7 @@ use std::ffi::{CStr, c_char};
 use plasmid::{Error, ErrorKind, ViolatedLimit};
 
 /// The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
-/// an unknown code as an error. Each code keeps its number and its meaning, with one exception:
-/// see the deprecated `PLASMID_CURSOR`.
+/// an unknown code as an error. Each code keeps its number and its meaning.
 pub type plasmid_status = i32;
 
 /// Success.
@@ -86,12 +85,7 @@ pub const PLASMID_TIMED_OUT: plasmid_status = 16;
 /// Nothing has changed.
 pub const PLASMID_ADDRESS: plasmid_status = 17;
 
-/// Deprecated: no function of this header returns this status. A reader with an unusable cursor
-/// returns `PLASMID_CHANGE_RESET` instead. In the first release the number was 12, which is now
-/// `PLASMID_CLOSED`.
-pub const PLASMID_CURSOR: plasmid_status = 1012;
-
-// Never reuse the number of a released status code, even after the code is removed.
+// Never reuse the number of a status code, even after the code is removed. 1012 is taken.
 
 /// Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
 /// static and NUL-terminated.
@@ -120,7 +114,6 @@ pub(crate) const fn name(status: plasmid_status) -> &'static CStr {
         PLASMID_UNKNOWN_SECRET => c"PLASMID_UNKNOWN_SECRET",
         PLASMID_TIMED_OUT => c"PLASMID_TIMED_OUT",
         PLASMID_ADDRESS => c"PLASMID_ADDRESS",
-        PLASMID_CURSOR => c"PLASMID_CURSOR",
         _ => c"unknown status",
     }
 }

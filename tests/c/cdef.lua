@@ -13,7 +13,7 @@ end
 
 ffi.cdef(read("plasmid_cdef.h"))
 local C = ffi.load("plasmid")
-local header = read("plasmid.h"):match("%- Start here %-(.*)%- Deprecated names %-")
+local header = read("plasmid.h"):match("%- Start here %-(.*)")
 
 local constants, functions = 0, 0
 for name, value in header:gmatch("\n#define (PLASMID_[%u_]+) (%S+)") do

@@ -172,6 +172,17 @@ static void the_state_can_have_any_limit(void) {
   }
 }
 
+// With `fragment_bytes` at 0, the host accepts only the values that fit into one message.
+static void fragments_can_be_refused(void) {
+  static const char large[2 * sizeof out] = {0};
+  OK(plasmid_config_set_max_fragment_bytes(config, 0));
+  recreate(&b, "b");
+  OK(plasmid_host_set(a, BYTES("small"), BYTES("v"), NULL));
+  OK(plasmid_host_set(a, BYTES("large"), large, sizeof large, NULL));
+  for (int round = 0; round < 20; round++) exchange(b, a);
+  CHECK(version_of(b, "a") == 1);
+}
+
 // Iterators are unaffected by later changes to the host, and by freeing the host.
 static void iteration(void) {
   OK(plasmid_host_set(a, BYTES("z"), BYTES("1"), NULL));
@@ -266,6 +277,7 @@ int main(void) {
   run(every_host_gets_a_new_seed);
   run(every_host_gets_a_new_nonce);
   run(the_state_can_have_any_limit);
+  run(fragments_can_be_refused);
   run(iteration);
   run(a_snapshot_outlives_its_host_and_can_be_restored_again);
   return 0;

@@ -13,7 +13,7 @@ static void a_node_describes_its_cluster_and_closes(void) {
   OK(plasmid_node_address(b, out, sizeof out, &len));
   CHECK(len > 10 && memcmp(out, "127.0.0.1:", 10) == 0);
 
-  // A program that was compiled for an earlier version has a shorter struct.
+  // The struct can gain fields, so the library fills only the size that the program passes.
   plasmid_stats stats = {0};
   OK(plasmid_node_stats(a, &stats, sizeof stats.peers));
   CHECK(stats.rounds == 0);

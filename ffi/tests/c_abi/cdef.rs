@@ -8,7 +8,7 @@ use crate::toolchain::{C99, check_generated, compile, compiler, prefix, reposito
 const INTRODUCTION: &str = "\
 /*
  * The declarations of plasmid.h for loaders without a preprocessor, such as LuaJIT's `ffi.cdef`.
- * plasmid.h documents them. Deprecated names are omitted.
+ * plasmid.h documents them.
  *
  * `PLASMID_ALL` is missing, because an enumerator has only 32 bits. In LuaJIT, write `-1ULL`.
  *
@@ -35,7 +35,7 @@ const FOR_GO: &str = "\
 /// Removes the comments and macros of `header`, and turns its constants into enumerators.
 fn without_preprocessor(header: &str) -> String {
     let start = header.find("/*\n * ---- Start here").expect("the first section");
-    let end = header.find("/*\n * ---- Deprecated names").expect("the last section");
+    let end = header.rfind("#ifdef __cplusplus").expect("the end of the declarations");
     let parts = header[start..end].split("*/");
     let code: String = parts.filter_map(|part| part.split("/*").next()).collect();
     let mut plain = String::new();

@@ -79,8 +79,7 @@ fn public_items(lines: &[&str]) -> Vec<usize> {
         if !follows_template && !line.contains("&& {") {
             items.push(number);
         }
-        follows_template = line.trim().starts_with("template ")
-            || line.trim().starts_with("PLASMID_DEPRECATED(") && line.ends_with(')');
+        follows_template = line.trim().starts_with("template ");
     }
     items
 }

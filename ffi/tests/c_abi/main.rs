@@ -6,7 +6,6 @@
 mod cdef;
 mod cpp_header;
 mod deep;
-mod deprecated;
 mod embed;
 mod generate;
 mod header;

@@ -76,15 +76,13 @@ fn a_program_that_forbids_threads_is_told_of_the_gossiper() {
 }
 
 #[test]
-#[ignore = "slow: links six programs statically"]
+#[ignore = "slow: links four programs statically"]
 fn programs_succeed_with_the_static_library() {
     let programs = [
         ("tests/c/host.c", C11, Linking::Static),
         ("tests/c/host.c", C11, Linking::FullyStatic),
         ("tests/c/wrapper.cpp", CPP20, Linking::Static),
         ("tests/c/fork.c", C11, Linking::Static),
-        ("tests/c/deprecated.c", C11, Linking::Static),
-        ("tests/c/deprecated.cpp", CPP20, Linking::Static),
     ];
     for (source, language, linking) in programs {
         run(&mut Command::new(build(source, language, linking, &[])));

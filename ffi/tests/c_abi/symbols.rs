@@ -45,7 +45,7 @@ fn exported_symbols_are_those_of_the_header() {
 fn every_function_is_called_with_wrong_arguments() {
     let mut called = BTreeSet::new();
     for file in files_in("tests/c") {
-        let others = ["deprecated.c", "gossiper.c", "live.c", "messages.c", "totals.c"];
+        let others = ["gossiper.c", "live.c", "messages.c", "totals.c"];
         if file.starts_with("arguments") || others.contains(&&*file) {
             called.extend(functions(&read(&format!("tests/c/{file}"))));
         }
@@ -59,11 +59,8 @@ fn every_function_is_called_with_wrong_arguments() {
 fn soname_names_the_abi() {
     let library = prefix().join("lib/libplasmid.so");
     let text = output_of(Command::new("readelf").arg("-d").arg(&library));
-    let soname = format!(
-        "libplasmid.so.{}.{}",
-        env!("CARGO_PKG_VERSION_MAJOR"),
-        env!("CARGO_PKG_VERSION_MINOR")
-    );
+    // The name does not follow the version, because compiled programs must keep loading.
+    let soname = "libplasmid.so.0.1";
     assert!(text.contains(&format!("Library soname: [{soname}]")), "{text}");
     assert!(prefix().join("lib").join(soname).exists());
 }
