@@ -220,18 +220,6 @@ impl<'py> FromPyObject<'_, 'py> for Omittable<'py> {
     }
 }
 
-/// A `bool` argument, or `None` if the caller has omitted it.
-#[derive(Clone, Copy)]
-pub(crate) struct Flag(pub(crate) Option<bool>);
-
-impl FromPyObject<'_, '_> for Flag {
-    type Error = PyErr;
-
-    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
-        Ok(Flag(Some(object.extract()?)))
-    }
-}
-
 /// A non-empty file path, from a `str` or an `os.PathLike[str]`.
 pub(crate) struct FilePath(pub(crate) OsString);
 

@@ -4,20 +4,13 @@ use plasmid::{Mode, Rounds, Status};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
-use crate::argument::{Flag, given_twice};
-
 pub(crate) fn mode(name: &str) -> PyResult<Mode> {
     let modes = [Mode::Pull, Mode::PushPull];
     Ok(modes[position("mode", &["pull", "push-pull"], name)?])
 }
 
-/// Parses the argument `one_round` of the Python function named `call`. Its other name is `end`.
-pub(crate) fn rounds(call: &str, one_round: Flag, end: Flag) -> PyResult<Rounds> {
-    match (one_round.0, end.0) {
-        (Some(_), Some(_)) => Err(given_twice(call, "one_round", "end")),
-        (Some(false), _) | (_, Some(false)) => Ok(Rounds::Many),
-        _ => Ok(Rounds::One),
-    }
+pub(crate) const fn rounds(one_round: bool) -> Rounds {
+    if one_round { Rounds::One } else { Rounds::Many }
 }
 
 /// Refuses pushes on a connection with one round, where they would have no effect.

@@ -4,7 +4,7 @@ use pyo3::prelude::*;
 use pyo3::types::{IntoPyDict, PyDict};
 
 use crate::answer::answer;
-use crate::argument::{Bytes, Flag, Unsigned};
+use crate::argument::{Bytes, Unsigned};
 use crate::config;
 use crate::error::CallError;
 use crate::host::Host;
@@ -127,19 +127,15 @@ impl Host {
     /// after each write. Pushes start after the first round, if the other end has `push` too. With
     /// the mode `"pull"`, this end only receives them. Keep requesting a round now and then, for
     /// the changes of other participants. Raises `ValueError` unless `one_round` is false.
-    ///
-    /// `end` is another name for `one_round`. Pass only one of them.
-    #[pyo3(signature = (one_round=Flag(None), mode="pull", *, end=Flag(None), push=false))]
-    #[pyo3(text_signature = "($self, one_round=True, mode='pull', *, end=True, push=False)")]
+    #[pyo3(signature = (one_round=true, mode="pull", *, push=false))]
     fn create_stream(
         &self,
         py: Python<'_>,
-        one_round: Flag,
+        one_round: bool,
         mode: &str,
-        end: Flag,
         push: bool,
     ) -> PyResult<Stream> {
-        let rounds = config::rounds("Host.create_stream", one_round, end)?;
+        let rounds = config::rounds(one_round);
         let mode = config::mode(mode)?;
         config::check_push(push, rounds)?;
         let stream = self.host.detached(py, |host| {
@@ -162,19 +158,15 @@ impl Host {
     ///
     /// With `read_only`, the peer receives the whole state, but cannot change the host's data,
     /// generation, participants or acknowledgements. Its stream changes to the mode `"pull"`.
-    ///
-    /// `end` is another name for `one_round`. Pass only one of them.
-    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None), push=false, read_only=false))]
-    #[pyo3(text_signature = "($self, one_round=True, *, end=True, push=False, read_only=False)")]
+    #[pyo3(signature = (one_round=true, *, push=false, read_only=false))]
     fn exchange(
         &self,
         py: Python<'_>,
-        one_round: Flag,
-        end: Flag,
+        one_round: bool,
         push: bool,
         read_only: bool,
     ) -> PyResult<Exchange> {
-        let rounds = config::rounds("Host.exchange", one_round, end)?;
+        let rounds = config::rounds(one_round);
         config::check_push(push, rounds)?;
         let exchange = self.host.detached(py, |host| {
             let mut exchange =

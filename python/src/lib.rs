@@ -11,7 +11,6 @@ mod batch;
 mod change;
 mod clock;
 mod config;
-mod deprecated;
 mod describe;
 mod duration;
 mod error;

@@ -8,7 +8,6 @@ use pyo3::types::PyDict;
 
 use crate::argument::{FilePath, Key, StringList, Unsigned, given_twice, with_note};
 use crate::config::position;
-use crate::deprecated;
 use crate::duration::Millis;
 use crate::error::CallError;
 use crate::secrets::Secrets;
@@ -49,21 +48,15 @@ impl Options {
         for (name, value) in arguments {
             let name: PyBackedStr = name.extract()?;
             let note = |error| with_note(value.py(), error, &name);
-            if !options.set(call, arguments, &name, &value).map_err(note)? {
+            if !options.set(call, &name, &value).map_err(note)? {
                 return Err(unknown(value.py(), call, &name));
             }
         }
         Ok(options)
     }
 
-    /// Applies one of `all` keyword arguments. Returns `false` if `call` has no such argument.
-    fn set(
-        &mut self,
-        call: &str,
-        all: &Bound<'_, PyDict>,
-        name: &str,
-        value: &Bound<'_, PyAny>,
-    ) -> PyResult<bool> {
+    /// Applies one keyword argument. Returns `false` if `call` has no such argument.
+    fn set(&mut self, call: &str, name: &str, value: &Bound<'_, PyAny>) -> PyResult<bool> {
         let is_host = call.starts_with("Host");
         match (name, Settings::option(name)) {
             ("text", _) if value.extract()? => self.output = OutputType::Text,
@@ -82,9 +75,6 @@ impl Options {
                 if !(value.is_none() && is_optional(option)) {
                     self.settings.set(name, convert(option, value)?).map_err(CallError::from)?;
                 }
-            }
-            _ if is_host => {
-                return deprecated::set_option(call, all, &mut self.settings, name, value);
             }
             _ => return Ok(false),
         }

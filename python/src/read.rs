@@ -6,12 +6,11 @@ use std::time::Duration;
 use plasmid::{Filter, Participant, Update, core};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
-use pyo3::types::{PyDict, PyIterator, PyList, PyTuple};
+use pyo3::types::{PyDict, PyIterator, PyList};
 
 use crate::argument::{Key, Unsigned};
 use crate::change;
 use crate::config;
-use crate::deprecated;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
@@ -75,16 +74,13 @@ impl Host {
     ///
     /// A host without history forwards only the newest value. So the history of another participant
     /// can be incomplete.
-    #[pyo3(signature = (key, *rest, participant=None))]
-    #[pyo3(text_signature = "($self, key, participant=None)")]
+    #[pyo3(signature = (key, *, participant=None))]
     fn history<'py>(
         &self,
         py: Python<'py>,
         key: Key,
-        rest: &Bound<'_, PyTuple>,
         participant: Option<Key>,
     ) -> PyResult<Vec<HistoryTuple<'py>>> {
-        let participant = deprecated::history_participant(rest, participant)?;
         let history: Vec<_> = self.scan_participant(py, participant, |one| {
             one.history(&key).iter().map(|update| (update.version, value(update))).collect()
         })?;

@@ -14,9 +14,9 @@ import plasmid
 
 
 def read(pattern: str) -> str:
-    """Return the files that match a pattern, without tests, deprecated modules and comments."""
+    """Return the files that match a pattern, without tests and comments."""
     paths = [path.relative_to(ROOT) for path in sorted(ROOT.glob(pattern))]
-    paths = [path for path in paths if not re.search(r"tests?\b|deprecated", str(path))]
+    paths = [path for path in paths if not re.search(r"tests?\b", str(path))]
     text = "".join((ROOT / path).read_text(encoding="utf-8") for path in paths)
     return re.sub(r"(?ms)^[ \t]*(//.*?|/\*.*?\*/)\n", "", text)
 
@@ -28,7 +28,7 @@ def find(pattern: str, text: str) -> list[re.Match[str]]:
 def rust_items(pattern: str, text: str) -> list[re.Match[str]]:
     """Find the items that the documentation shows. Group 1 of a match has their attributes."""
     items = find(r"^((?: *#\[[^\]]*\]\n)*)" + pattern, text)
-    return [item for item in items if not re.search(r"hidden|\[deprecated|cfg\(test", item[1])]
+    return [item for item in items if not re.search(r"hidden|cfg\(test", item[1])]
 
 
 def rust_methods(crate: str) -> Iterator[tuple[str, str]]:
@@ -48,14 +48,12 @@ def rust() -> Iterator[str]:
 
 
 def c() -> Iterator[str]:
-    for function in find(r"^PLASMID_API\b([^;]*?)\bplasmid_(\w+)\(", read("include/plasmid.h")):
-        if "PLASMID_DEPRECATED" not in function[1]:
-            yield function[2]
+    for function in find(r"^PLASMID_API\b[^;]*?\bplasmid_(\w+)\(", read("include/plasmid.h")):
+        yield function[1]
 
 
 def cpp() -> Iterator[str]:
     source = re.sub(r"(?m)^#(.*\\\n)*.*\n", "", read("include/plasmid.hpp"))
-    source = re.sub(r"(?m)^ *PLASMID_DEPRECATED\([^;]*;", "", source)
     public = re.sub(r"(?ms)^namespace detail \{.*?^\}  // namespace detail", "", source)
     yield from (one[1] for one in find(r"^(?:\[\[nodiscard\]\] )?inline \S+ ([a-z]\w*)\(", public))
     bodies = {one[1]: one[2] for one in find(r"^class (\w+)[^;{]*\{\n(.*?)^\};", source)}
@@ -76,7 +74,7 @@ def python() -> Iterator[str]:
     for module, prefix in [(plasmid, ""), (plasmid.aio, "aio.")]:
         for name in getattr(module, "__all__", dir(module)):
             thing = getattr(module, name)
-            if not callable(thing) or "deprecated" in thing.__module__:
+            if not callable(thing):
                 continue
             if not inspect.isclass(thing):
                 yield prefix + name

@@ -2,7 +2,6 @@
 
 import contextlib
 import inspect
-import warnings
 from collections.abc import Iterator
 from typing import Any
 
@@ -28,7 +27,6 @@ def samples(cluster: str) -> Iterator[dict[str, Any]]:
     """Yield objects by the names of their classes. There are none for exceptions and tuples."""
     options: Any = {"secrets": [SECRET], "listen": ""}
     with (
-        warnings.catch_warnings(action="ignore", category=DeprecationWarning),
         plasmid.Host(TEXT, secrets=[SECRET]) as host,
         plasmid.Node(cluster, TEXT, **options) as node,
         contextlib.closing(limits.PlasmidStorage(f"plasmid://{cluster}1", **options)) as storage,
@@ -43,7 +41,7 @@ def samples(cluster: str) -> Iterator[dict[str, Any]]:
             *(plasmid.Gossiper(host, TEXT), plasmid.InvalidValue(b"\n", TEXT)),
             *(plasmid.LocalState(), plasmid.DurableState(TEXT)),
             *(node, node.changes(prefix=TEXT, participant=TEXT)),
-            *(aio.Traffic(), aio.Gossip(host), aio.DatagramGossip(host)),
+            aio.Traffic(),
             *(storage, other, channels.ChannelLayer(cluster, **options)),
             openfeature.Provider(node, TEXT),
         ]

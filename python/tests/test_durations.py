@@ -17,7 +17,6 @@ from plasmid._native import _option_types
 
 # `now_ms` is a point in time.
 DURATION = re.compile(r"(?!now_ms).*(_ms|timeout|interval|expiry|ttl)")
-DEPRECATED = ("Gossip", "DatagramGossip")
 
 
 def durations() -> Iterator[tuple[str, str, str]]:
@@ -44,7 +43,6 @@ def objects() -> Iterator[dict[str, Any]]:
         yield objects
 
 
-@pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize(("name", "method", "argument"), list(durations()))
 async def test_every_duration_takes_a_timedelta(
     name: str, method: str, argument: str, objects: dict[str, Any], cluster: str
@@ -55,8 +53,6 @@ async def test_every_duration_takes_a_timedelta(
             owner = objects.get(name)
             if method == "leave":
                 owner = stack.enter_context(plasmid.Node(cluster, listen=""))
-            elif method and name in DEPRECATED:
-                owner = await stack.enter_async_context(PUBLIC["Gossip"](plasmid.Host("a")))
             function = getattr(owner, method) if method else PUBLIC[name]
             host = plasmid.Host("a")
             known = {"host": host, "node": objects["Node"], "data": host.snapshot()}
@@ -77,9 +73,8 @@ async def test_every_duration_takes_a_timedelta(
     with pytest.raises(ValueError, match="expected a non-negative timedelta") as caught:
         await call(timedelta(microseconds=-1))
     assert caught.value.__notes__ == [f"while processing '{argument}'"]
-    if name not in DEPRECATED:
-        with pytest.raises(TypeError, match=r"not str: pass .* or a timedelta"):
-            await call("1s")
+    with pytest.raises(TypeError, match=r"not str: pass .* or a timedelta"):
+        await call("1s")
 
 
 @pytest.mark.parametrize(

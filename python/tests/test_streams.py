@@ -41,27 +41,35 @@ def test_a_frame_above_the_limit_is_refused_at_its_first_bytes() -> None:
     assert (error.limit, error.value, error.max) == ("message_bytes", 262_145, 262_144)
 
 
-@pytest.mark.parametrize("end", [True, False])
-def test_end_selects_one_round_or_many_without_a_warning(end: bool) -> None:
+@pytest.mark.parametrize("one_round", [True, False])
+def test_a_connection_has_one_round_or_many(one_round: bool) -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
-    stream, responder = a.create_stream(end=end), b.exchange(end=end)
+    stream, responder = a.create_stream(one_round=one_round), b.exchange(one_round=one_round)
     for value in "12":
         b["k"] = value
         stream.gossip()
         pump(stream, responder)
-    assert stream.finished is responder.finished is end
-    assert a.get("k", participant="b") == ("1" if end else "2")
+    assert stream.finished is responder.finished is one_round
+    assert a.get("k", participant="b") == ("1" if one_round else "2")
 
 
 @pytest.mark.parametrize("method", ["create_stream", "exchange"])
-def test_end_and_one_round_exclude_each_other(method: str) -> None:
-    call = getattr(plasmid.Host("a"), method)
-    text = rf"{method}\(\) got both 'one_round' and 'end'"
-    with pytest.raises(TypeError, match=text):
-        call(one_round=True, end=True)
-    with pytest.raises(TypeError, match=text):
-        call(False, end=True)
-    for name in ("end", "one_round"):
-        with pytest.raises(TypeError) as caught:
-            call(**{name: None})
-        assert caught.value.__notes__ == [f"while processing '{name}'"]
+def test_one_round_must_be_a_bool(method: str) -> None:
+    with pytest.raises(TypeError) as caught:
+        getattr(plasmid.Host("a"), method)(one_round=None)
+    assert caught.value.__notes__ == ["while processing 'one_round'"]
+
+
+@pytest.mark.parametrize("compression", [True, False])
+def test_the_option_compression_shrinks_a_round(compression: bool) -> None:
+    a = plasmid.Host("a", compression=compression)
+    a["k"] = "v" * 50_000
+    stream, responder = plasmid.Host("b", compression=True).create_stream(), a.exchange()
+    sent = 0
+    while data := stream.transmit():
+        responder.receive(data)
+        answer = responder.transmit()
+        stream.receive(answer)
+        sent += len(answer)
+    assert stream.finished
+    assert (sent < 50_000) is compression

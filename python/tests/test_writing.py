@@ -108,3 +108,14 @@ def test_tick_without_a_time_uses_the_system_clock() -> None:
     exchange(a, b)
     # With a clock in 1970, `a` would have refused the generation of `b` as too far ahead.
     assert a.last_heard("b") == 0
+
+
+@pytest.mark.parametrize("auto_compact", [True, False])
+def test_a_restored_host_compacts_only_with_auto_compact(auto_compact: bool) -> None:
+    host = plasmid.Host.restore(plasmid.Host("a").snapshot(), auto_compact=auto_compact)
+    host.tick(1)
+    host["k"] = "v"
+    del host["k"]
+    for hour in range(1, 4):
+        host.tick(hour * 3_600_000)
+    assert (host.compacted_version() > 0) is auto_compact

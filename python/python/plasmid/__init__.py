@@ -19,8 +19,9 @@
 import typing as _typing
 
 # The extension needs `_worker` and `_green` later, when the process may no longer read them.
-from . import _deprecated, _worker  # noqa: F401
+from . import _worker  # noqa: F401
 from ._answer import Answer as Answer
+from ._change import Change as Change
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange
 from ._change import SetChange as SetChange
@@ -72,10 +73,7 @@ from .errors import UnsealedError as UnsealedError
 if _typing.TYPE_CHECKING:
     from . import aio as aio
     from . import errors as errors
-    from ._change import Change as Change
-    from .errors import CursorError as CursorError
 else:
-    Change = _deprecated.Change
 
     def __getattr__(name: str) -> object:
         # Load `aio` lazily: importing asyncio is slow, and many programs do not need it.
@@ -83,7 +81,7 @@ else:
             import importlib
 
             return importlib.import_module(".aio", __name__)
-        return _deprecated.attribute(__name__, name)
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
 def __dir__() -> list[str]:

@@ -16,7 +16,7 @@ from types import GenericAlias, TracebackType
 from typing import Any, Generic, Literal, NoReturn, TypeAlias, TypedDict, final, overload
 
 from _typeshed import SupportsKeysAndGetItem
-from typing_extensions import Buffer, TypeVar, Unpack, deprecated
+from typing_extensions import Buffer, TypeVar, Unpack
 
 from ._answer import Answer
 from ._change import Change, T
@@ -138,11 +138,6 @@ class _AllNodeOptions(_NodeOptions, total=False):
     history: bool
 
 # Generated: end
-
-class _DeprecatedOptions(_Options, total=False):
-    compress: bool
-    compaction: Literal["auto", "manual"]
-    remembered_deletes: int
 
 @final
 class Node(Generic[T]):
@@ -667,29 +662,6 @@ class Host(Generic[T]):
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
     @overload
-    @deprecated("use compression and auto_compact, and remove remembered_deletes")
-    def __new__(
-        cls,
-        id: _Key,
-        *,
-        encoding: Literal["utf8"] = "utf8",
-        text: Literal[True] = True,
-        cluster: _Key | None = "",
-        state: LocalState | DurableState | None = None,
-        **options: Unpack[_DeprecatedOptions],
-    ) -> Host[str]: ...
-    @overload
-    @deprecated("use compression and auto_compact, and remove remembered_deletes")
-    def __new__(
-        cls,
-        id: _Key,
-        *,
-        text: Literal[False],
-        cluster: _Key | None = "",
-        state: LocalState | DurableState | None = None,
-        **options: Unpack[_DeprecatedOptions],
-    ) -> Host[bytes]: ...
-    @overload
     @staticmethod
     def restore(
         data: Buffer,
@@ -750,29 +722,6 @@ class Host(Generic[T]):
         state: LocalState | None = None,
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
-    @overload
-    @staticmethod
-    @deprecated("use compression and auto_compact, and remove remembered_deletes")
-    def restore(
-        data: Buffer,
-        *,
-        encoding: Literal["utf8"] = "utf8",
-        text: Literal[True] = True,
-        cluster: _Key | None = "",
-        state: LocalState | None = None,
-        **options: Unpack[_DeprecatedOptions],
-    ) -> Host[str]: ...
-    @overload
-    @staticmethod
-    @deprecated("use compression and auto_compact, and remove remembered_deletes")
-    def restore(
-        data: Buffer,
-        *,
-        text: Literal[False],
-        cluster: _Key | None = "",
-        state: LocalState | None = None,
-        **options: Unpack[_DeprecatedOptions],
-    ) -> Host[bytes]: ...
     @property
     def id(self) -> T:
         """The id of the host's own participant."""
@@ -975,7 +924,6 @@ class Host(Generic[T]):
         """
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Like `get_from_all`, but leave out the members that are suspect, failed or stopped."""
-    @overload
     def history(self, key: _Key, *, participant: _Key | None = None) -> list[tuple[int, T | None]]:
         """Return the stored values of a key of `participant` (by default, this host) as `(version,
         value)`, newest first. For a deletion, the value is None, or `plasmid.DELETED` with JSON.
@@ -983,9 +931,6 @@ class Host(Generic[T]):
         A host without history forwards only the newest value. So the history of another participant
         can be incomplete.
         """
-    @overload
-    @deprecated("use history(key, participant=id)")
-    def history(self, key: _Key, participant: _Key | None) -> list[tuple[int, T | None]]: ...
     def participants(self, status: _Status | None = "present") -> list[T]:
         """Return the sorted ids of all participants with this status, including the host's own.
         `status` is `"present"`, `"left"`, `"evicted"`, or None for all.
@@ -1181,7 +1126,6 @@ class Host(Generic[T]):
         one_round: bool = True,
         mode: Literal["pull", "push-pull"] = "pull",
         *,
-        end: bool = True,
         push: bool = False,
     ) -> Stream:
         """Create the initiator's end of a byte stream, such as a TCP connection.
@@ -1196,14 +1140,11 @@ class Host(Generic[T]):
         after each write. Pushes start after the first round, if the other end has `push` too. With
         the mode `"pull"`, this end only receives them. Keep requesting a round now and then, for
         the changes of other participants. Raises `ValueError` unless `one_round` is false.
-
-        `end` is another name for `one_round`. Pass only one of them.
         """
     def exchange(
         self,
         one_round: bool = True,
         *,
-        end: bool = True,
         push: bool = False,
         read_only: bool = False,
     ) -> Exchange:
@@ -1217,8 +1158,6 @@ class Host(Generic[T]):
 
         With `read_only`, the peer receives the whole state, but cannot change the host's data,
         generation, participants or acknowledgements. Its stream changes to the mode `"pull"`.
-
-        `end` is another name for `one_round`. Pass only one of them.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...

@@ -7,7 +7,7 @@ Invalid arguments raise built-in exceptions: `TypeError` for a wrong type or an 
 (`__notes__`, which tracebacks show).
 """
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 
 class Error(Exception):
@@ -193,12 +193,3 @@ class InternalError(Error):
     """A bug in plasmid. Every further call on the same object raises this too."""
 
     code = 9
-
-
-if TYPE_CHECKING:
-    from typing_extensions import deprecated
-
-    # `_deprecated.py` creates this class on first use.
-    @deprecated("Host.changes returns a change of the kind 'reset' instead")
-    class CursorError(Error, ValueError):
-        """Deprecated. `plasmid.aio.Changes` raises this instead of yielding a `"reset"`."""

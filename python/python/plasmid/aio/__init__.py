@@ -20,19 +20,7 @@ every write can wait for the disk. So call them in a thread: `await asyncio.to_t
 """
 
 from ._connection import Traffic, pull, serve, sync
-from ._deprecated import Changes as Changes
-from ._deprecated import DatagramGossip, Gossip
 from ._ready import wait_ready
 from ._seen import wait_seen
 
-# Without `Changes`, so that `import *` does not replace `plasmid.Changes`.
-__all__ = [
-    "DatagramGossip",
-    "Gossip",
-    "Traffic",
-    "pull",
-    "serve",
-    "sync",
-    "wait_ready",
-    "wait_seen",
-]
+__all__ = ["Traffic", "pull", "serve", "sync", "wait_ready", "wait_seen"]
