@@ -1,5 +1,6 @@
 """What the adapters share: the start and the end of their node, and their supported versions."""
 
+import contextlib
 import importlib.metadata
 import signal
 import socket
@@ -159,14 +160,34 @@ async def test_a_job_whose_seed_refuses_fails_to_clear(cluster: str, call: str) 
 
 
 @pytest.mark.parametrize("call", CLEARS)
-def test_a_job_without_seeds_or_a_worker_clears_alone(cluster: str, call: str) -> None:
-    job = PlasmidStorage(f"plasmid://{cluster}")
-    CLEARS[call](job)
-    job.close()
-    worker = PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])
-    worker.incr("key", 60)
-    CLEARS[call](worker)
-    worker.close()
+def test_a_job_without_seeds_or_a_worker_clears_alone(
+    cluster: str, call: str, tmp_path: Path
+) -> None:
+    def hit(storage: PlasmidStorage) -> None:
+        if call == "window":
+            storage.acquire_sliding_window_entry("key", 10, 60)
+        else:
+            storage.incr("key", 60)
+
+    def hits(storage: PlasmidStorage) -> int:
+        if call == "window":
+            previous, _, current, _ = storage.get_sliding_window("key", 60)
+            return previous + current
+        return storage.get("key")
+
+    # The job counts nothing itself. It finds the hit of a process that has ended.
+    with contextlib.closing(PlasmidStorage(f"plasmid://{cluster}", data_dir=tmp_path)) as ended:
+        hit(ended)
+    with contextlib.closing(PlasmidStorage(f"plasmid://{cluster}", data_dir=tmp_path)) as job:
+        assert hits(job) == 1
+        CLEARS[call](job)
+        assert hits(job) == 0
+
+    with contextlib.closing(PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])) as worker:
+        hit(worker)
+        assert hits(worker) == 1
+        CLEARS[call](worker)
+        assert hits(worker) == 0
 
 
 def test_an_older_worker_that_has_only_read_clears_alone(
