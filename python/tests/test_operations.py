@@ -46,7 +46,7 @@ EXEMPT = {
         "options": r"(LocalState|DurableState)\..*",
         "classes that methods return": r"Batch|Diffs|Live|LiveMembers|Messages|SharedMap|Totals",
         "the ends of a connection": r"Stream|Exchange",
-        "results": r"InvalidValue|Batch\.version|aio\.Traffic",
+        "results": r"Change|InvalidValue|Batch\.version|aio\.Traffic",
         "does nothing": r"Exchange\.gossip",
     },
     "JavaScript": {
