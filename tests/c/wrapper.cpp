@@ -221,7 +221,7 @@ void error_texts() {
   // Simulate a failed allocation: a null handle with PLASMID_INTERNAL is not reported as
   // moved-from.
   fails_with(PLASMID_INTERNAL, "PLASMID_INTERNAL", [] {
-    plasmid::detail::check<plasmid_host>(PLASMID_INTERNAL, nullptr, plasmid_host_error);
+    plasmid::detail::check(PLASMID_INTERNAL, nullptr);
   });
 }
 
