@@ -25,7 +25,7 @@ def hosts() -> tuple[Host, Host]:
 @pytest.mark.parametrize("method", ["create_stream", "exchange"])
 def test_push_needs_many_rounds_and_a_bool(method: str) -> None:
     create = getattr(Host("a"), method)
-    for options in ({}, {"one_round": True}, {"end": True}):
+    for options in ({}, {"one_round": True}):
         with pytest.raises(ValueError, match="pass one_round=False"):
             create(push=True, **options)
     with pytest.raises(TypeError, match="bool"):
