@@ -9,7 +9,6 @@
 //! ```
 
 mod comments;
-mod decode;
 mod env;
 mod json;
 mod list;

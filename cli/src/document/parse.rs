@@ -1,8 +1,9 @@
 //! Finds the format of a file, and parses it.
 
+use plasmid::core::internal::decode_text;
+
 use crate::args::Import;
 use crate::document::comments::without_comments;
-use crate::document::decode::decode;
 use crate::document::source::{Document, Sink};
 use crate::document::{env, json, list};
 
@@ -10,10 +11,7 @@ use crate::document::{env, json, list};
 pub(crate) type Invalid = (usize, String);
 
 pub(crate) fn parse(bytes: &[u8], args: &Import) -> Result<Document, Invalid> {
-    let text: &str = &decode(bytes).map_err(|valid| {
-        let cause = "this is not text in UTF-8 or UTF-16: save it as UTF-8";
-        (valid.split('\n').count(), cause.to_owned())
-    })?;
+    let text: &str = &decode(bytes)?;
     let how = &args.reading;
     let json = without_comments(text);
     let text = if json.trim_start().starts_with(['{', '[']) { &json } else { text };
@@ -35,4 +33,11 @@ pub(crate) fn parse(bytes: &[u8], args: &Import) -> Result<Document, Invalid> {
         return Err((1, cause.to_owned()));
     }
     Ok(sink.document)
+}
+
+/// Returns the text with `\n` for each line end. JSON allows a line end only as white space, so
+/// this changes no value.
+fn decode(bytes: &[u8]) -> Result<String, Invalid> {
+    let text = decode_text(bytes).map_err(|error| (error.line, error.to_string()))?;
+    Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
 }

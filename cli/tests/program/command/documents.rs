@@ -42,7 +42,6 @@ fn a_file_is_read_as_people_type_and_save_it() {
         marked.clone().into_bytes(),
         marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>(),
     ] {
         cluster.host().shared().set("text", "old").expect("a write");
         cluster.feed("import -", &bytes).ok();
@@ -51,6 +50,8 @@ fn a_file_is_read_as_people_type_and_save_it() {
             "flag\tfalse\nobject\t{\"a\":1}\nprice\t1.50\ntext\té😀\n"
         );
     }
+    let unmarked = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+    cluster.feed("import -", &unmarked).fails(2, "UTF-16 with a byte order mark: save it as UTF-8");
 }
 
 #[test]

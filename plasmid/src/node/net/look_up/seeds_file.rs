@@ -10,11 +10,12 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use plasmid_core::internal::decode_text_lossy;
+
 use crate::error::Error;
 use crate::node::engine::io::Found;
 use crate::node::seeds::text::{entries, lines};
 use crate::node::seeds::{Seed, SeedParser};
-use crate::options::text_file::decode;
 use crate::sys::files::{is_pipe, open_without_blocking};
 
 /// The maximum size of a seeds file.
@@ -45,7 +46,8 @@ pub(crate) fn check_size(seed: &Seed) -> Result<(), Error> {
 pub(super) fn look_up(path: &Path, allows_remote: bool) -> Found {
     let was_drained =
         |text: &str| text.is_empty() && fs::metadata(path).is_ok_and(|it| is_pipe(it.file_type()));
-    match read(path, PIPE_TIMEOUT).and_then(|bytes| decode(&bytes)) {
+    let decode = |bytes: Vec<u8>| decode_text_lossy(&bytes).map_err(io::Error::other);
+    match read(path, PIPE_TIMEOUT).and_then(decode) {
         // A pipe gives its text only once.
         Ok(text) if was_drained(&text) => Found { is_absent: true, ..Found::default() },
         Ok(text) => parse(&text, path, allows_remote),

@@ -4,12 +4,12 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::{MAX_BYTES, MAX_NAMES, MAX_PROBLEMS, decode, look_up, parse, read};
+use super::{MAX_BYTES, MAX_NAMES, MAX_PROBLEMS, decode_text_lossy, look_up, parse, read};
 use crate::sys::files::create_pipe;
 
 /// Returns the seeds and the problems of a file with these contents.
 fn found(bytes: &[u8], allows_remote: bool) -> (Vec<String>, Vec<String>) {
-    let found = parse(&decode(bytes).expect("text"), Path::new("seeds"), allows_remote);
+    let found = parse(&decode_text_lossy(bytes).expect("text"), Path::new("seeds"), allows_remote);
     (found.seeds.iter().map(ToString::to_string).collect(), found.problems)
 }
 
@@ -32,8 +32,9 @@ fn every_form_of_a_file_gives_the_clean_result() {
     let mut files = vec![b"# Z\xfcrich\n10.0.0.7:80\nweb:81\n".to_vec()];
     for text in texts {
         files.push(text.into());
-        files.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
-        files.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
+        let marked = format!("\u{feff}{text}");
+        files.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
+        files.push(marked.encode_utf16().flat_map(u16::to_be_bytes).collect());
     }
     for bytes in files {
         let clean = (vec!["10.0.0.7:80".to_owned(), "web:81".to_owned()], vec![]);
@@ -91,8 +92,11 @@ fn a_file_that_cannot_be_used_gets_its_cause() {
     bytes.push(b'\n');
     fs::write(&path, &bytes).expect("a file");
     assert!(problem(&path).contains("larger than 1 MiB"));
-    fs::write(&path, b"\x7fELF\x02\x01\0\0\0\x03").expect("a file");
-    assert!(problem(&path).ends_with("it is not text in UTF-8 or UTF-16"));
+    let unmarked = Vec::from_iter("10.0.0.7".encode_utf16().flat_map(u16::to_le_bytes));
+    for bytes in [&b"\x7fELF\x02\x01\0\0\0\x03"[..], &unmarked] {
+        fs::write(&path, bytes).expect("a file");
+        assert!(problem(&path).ends_with("UTF-16 with a byte order mark: save it as UTF-8"));
+    }
     fs::remove_file(&path).expect("a file");
 }
 
