@@ -3,10 +3,12 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::vec::Vec;
 use core::fmt;
 
+use base64ct::{Base64Unpadded, Encoding as _};
 use zeroize::Zeroizing;
+
+use crate::text::decode_text;
 
 /// The length of a secret in bytes, in hexadecimal digits, and in base64 without its padding.
 const SECRET_LEN: usize = 32;
@@ -27,6 +29,8 @@ enum Cause {
     /// The position of the first character that is no hexadecimal digit, counted from 1.
     NotHex(usize),
     Length(usize),
+    /// The number of bytes.
+    NotText(usize),
     Unusable,
 }
 
@@ -42,16 +46,8 @@ pub(crate) fn decode(input: &[u8]) -> Result<Key, SecretError> {
     {
         return Ok(Zeroizing::new(*raw));
     }
-    // The capacity is reserved first, because a growing vector would leave copies behind.
-    let mut text = Zeroizing::new(Vec::with_capacity(input.len()));
-    match input {
-        [0xef, 0xbb, 0xbf, utf8 @ ..] => text.extend_from_slice(utf8),
-        [0xff, 0xfe, utf16 @ ..] | [0xfe, 0xff, utf16 @ ..] => {
-            text.extend(utf16.iter().filter(|byte| **byte != 0));
-        }
-        _ => text.extend_from_slice(input),
-    }
-    let text = match text.trim_ascii() {
+    let text = decode_text(input).map_err(|_| SecretError(Cause::NotText(input.len())))?;
+    let text = match text.as_bytes().trim_ascii() {
         [b'"', inner @ .., b'"'] | [b'\'', inner @ .., b'\''] => inner.trim_ascii(),
         text => text,
     };
@@ -79,9 +75,9 @@ fn is_printable(byte: &u8) -> bool {
 
 fn from_hex(text: &[u8]) -> Result<Key, Cause> {
     let mut key = Key::default();
-    for (at, digit) in text.iter().enumerate() {
-        let digit = char::from(*digit).to_digit(16).ok_or(Cause::NotHex(at + 1))?;
-        key[at / 2] = key[at / 2] << 4 | digit as u8;
+    if base16ct::mixed::decode(text, &mut *key).is_err() {
+        let digits = text.iter().take_while(|digit| digit.is_ascii_hexdigit()).count();
+        return Err(Cause::NotHex(digits + 1));
     }
     Ok(key)
 }
@@ -97,32 +93,17 @@ fn from_base64(text: &[u8]) -> Option<Key> {
         None if has_both_cases => text,
         None => return None,
     };
-    if digits.len() != BASE64_LEN {
-        return None;
-    }
-    let mut key = Key::default();
-    let mut bytes = key.iter_mut();
-    let mut bits = 0_u16;
-    let mut count = 0;
-    for digit in digits {
-        let value = match digit {
-            b'A'..=b'Z' => digit - b'A',
-            b'a'..=b'z' => digit - b'a' + 26,
-            b'0'..=b'9' => digit - b'0' + 52,
-            b'+' | b'-' => 62,
-            b'/' | b'_' => 63,
-            _ => return None,
-        };
-        bits = bits << 6 | u16::from(value);
-        count += 6;
-        if count >= 8 {
-            count -= 8;
-            *bytes.next()? = (bits >> count) as u8;
-            bits &= (1 << count) - 1;
+    let mut digits = Zeroizing::new(<[u8; BASE64_LEN]>::try_from(digits).ok()?);
+    for digit in digits.iter_mut() {
+        match digit {
+            b'-' => *digit = b'+',
+            b'_' => *digit = b'/',
+            _ => {}
         }
     }
-    // An encoder sets the two spare bits to 0.
-    (bits == 0).then_some(key)
+    let mut key = Key::default();
+    Base64Unpadded::decode(digits.as_slice(), &mut *key).ok()?;
+    Some(key)
 }
 
 impl fmt::Display for SecretError {
@@ -140,6 +121,11 @@ impl fmt::Display for SecretError {
                 write!(f, "is not the base64 of 32 bytes: {copy}")
             }
             Cause::Length(len) => write!(f, "has a length of {len}: {copy}"),
+            Cause::NotText(len) => write!(
+                f,
+                "has {len} bytes, and is not text in UTF-8, nor in UTF-16 with a byte order mark: \
+                 save it as UTF-8, or {copy}"
+            ),
             Cause::Unusable => write!(f, "is refused by the cipher: {copy}"),
         }
     }

@@ -16,7 +16,8 @@ fn every_form_gives_the_same_key() {
     let raw: Vec<u8> = (224..=255).collect();
     let mut forms = Vec::from([raw.clone()]);
     let for_urls = BASE64.replace('+', "-").replace('/', "_");
-    for text in [HEX, &HEX.to_uppercase(), BASE64, &for_urls, &for_urls[..43]] {
+    let mixed = BASE64.replace('/', "_");
+    for text in [HEX, &HEX.to_uppercase(), BASE64, &for_urls, &for_urls[..43], &mixed] {
         let marked = format!("\u{feff}{text}\r\n");
         forms.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
         forms.push(marked.encode_utf16().flat_map(u16::to_be_bytes).collect());
@@ -45,6 +46,11 @@ fn any_other_input_gets_its_cause() {
     ] {
         let error = Secret::parse(text).expect_err(text).to_string();
         assert!(error.contains(cause), "{text:?}: {error}");
+    }
+    let unmarked = Vec::from_iter(HEX.encode_utf16().flat_map(u16::to_le_bytes));
+    for (bytes, cause) in [(&unmarked[..], "byte order mark"), (&[0xe0; 33], "has 33 bytes")] {
+        let error = Secret::parse(bytes).expect_err(cause).to_string();
+        assert!(error.contains(cause), "{error}");
     }
 }
 
