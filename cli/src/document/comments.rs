@@ -2,32 +2,21 @@
 
 use std::borrow::Cow;
 
+use jsonc_parser::tokens::Token;
+use jsonc_parser::{Scanner, ScannerOptions};
+
 /// Replaces each `//` or `/* */` comment with a space and its line ends, so that lines keep their
-/// numbers. A comment that is never closed stays, and is then a syntax error.
+/// numbers. From the first invalid token on, the text stays as it is, and the parser reports it.
 pub(super) fn without_comments(text: &str) -> Cow<'_, str> {
+    let mut scanner = Scanner::new(text, &ScannerOptions::default());
     let mut kept = String::new();
     let mut copied = 0;
-    let mut at = 0;
-    let mut is_in_string = false;
-    while at < text.len() {
-        match (is_in_string, &text.as_bytes()[at..]) {
-            (_, [b'"', ..]) => is_in_string = !is_in_string,
-            (true, [b'\\', ..]) => at += 1,
-            (false, [b'/', kind @ (b'/' | b'*'), ..]) => {
-                let len = match kind {
-                    b'/' => text[at..].find('\n').or(Some(text.len() - at)),
-                    _ => text[at + 2..].find("*/").map(|inner| inner + 4),
-                };
-                let Some(len) = len else { break };
-                kept.extend([&text[copied..at], " "]);
-                kept.extend(text[at..at + len].matches('\n'));
-                at += len;
-                copied = at;
-                continue;
-            }
-            _ => {}
+    while let Ok(Some(token)) = scanner.scan() {
+        if let Token::CommentLine(comment) | Token::CommentBlock(comment) = token {
+            kept.extend([&text[copied..scanner.token_start()], " "]);
+            kept.extend(comment.matches('\n'));
+            copied = scanner.token_end();
         }
-        at += 1;
     }
     if copied == 0 { text.into() } else { (kept + &text[copied..]).into() }
 }

@@ -77,6 +77,8 @@ fn other_input_gets_its_line_and_its_cause() {
         ("[\n{\"key\": \"a\", \"value\": \"b24=\"}]", "this value can be text, or base64"),
         (mixed, "this value can be text, or base64"),
         ("/*\n*/ {\"a\": null}", "the key 'a' has no value"),
+        ("{/* é\n*/ \"a\": 1,} // c", "trailing comma"),
+        ("{ // c\n\"a\": 01 /* c */}", "invalid number"),
         ("{\"a\": 1}\n/* open", "trailing characters"),
         ("A=1\nB=`a=1\nb=2`", "only some .env parsers take backticks"),
         ("A=1\nB=\\$a", "only some .env parsers remove the backslash"),
