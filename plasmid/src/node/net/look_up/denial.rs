@@ -9,79 +9,78 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
+use resolv_conf::Config;
+use simple_dns::{Name, RCODE, header_buffer};
+
 /// The time that a name server gets. A lookup without a result is repeated.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The codes of the answers that say that a name has no address: NOERROR and NXDOMAIN.
-const DENIALS: [u8; 2] = [0, 3];
-
 /// Whether `name` really does not exist, as opposed to a name server having failed.
 pub(super) fn is_true(name: &str) -> bool {
-    let read = |path| fs::read_to_string(path).ok();
-    let Some(settings) = read("/etc/resolv.conf") else { return true };
-    if read("/etc/nsswitch.conf").is_some_and(|sources| !can_hide_failure(&sources)) {
+    let Ok(settings) = fs::read("/etc/resolv.conf") else { return true };
+    if fs::read_to_string("/etc/nsswitch.conf").is_ok_and(|sources| !can_hide_failure(&sources)) {
         return true;
     }
-    let servers =
-        values(&settings, &["nameserver"]).filter_map(|mut line| line.next()?.parse().ok());
-    let mut servers: Vec<IpAddr> = servers.collect();
-    if servers.is_empty() {
-        servers.push(Ipv4Addr::LOCALHOST.into());
-    }
-    let denies = |name: &str, ip: &IpAddr| denies((*ip, 53).into(), name).unwrap_or(false);
-    full_names(name, &settings).iter().all(|name| servers.iter().any(|ip| denies(name, ip)))
-}
-
-/// Iterates over the lines that start with one of `keys`, each as its further words.
-fn values<'a>(
-    text: &'a str,
-    keys: &'a [&str],
-) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
-    text.lines().filter_map(|line| {
-        let words = line.split('#').next()?.split([' ', '\t']);
-        let mut words = words.filter(|word| !word.is_empty());
-        keys.contains(&words.next()?).then_some(words)
-    })
+    // The resolver also skips the lines that it does not understand.
+    let (settings, _) = Config::parse_with_errors(&settings);
+    let servers = settings.get_nameservers_or_local();
+    let is_denied = |name: &String| {
+        servers.iter().any(|ip| denies(SocketAddr::new(ip.into(), 53), name).unwrap_or(false))
+    };
+    full_names(name, &settings).iter().all(is_denied)
 }
 
 /// Whether the resolver asks a name server, and then some other source.
 fn can_hide_failure(nsswitch: &str) -> bool {
-    let sources = Vec::from_iter(values(nsswitch, &["hosts:"]).flatten());
+    let lines = nsswitch.lines().filter_map(|line| line.split('#').next());
+    let hosts = lines.filter_map(|line| line.trim_start().strip_prefix("hosts:"));
+    let sources = Vec::from_iter(hosts.flat_map(str::split_whitespace));
     let is_server = |source: &&str| ["dns", "resolve"].contains(source);
     sources.iter().any(is_server) && !sources.last().is_some_and(is_server)
 }
 
 /// The names that the resolver tries for `name`.
-fn full_names(name: &str, settings: &str) -> Vec<String> {
+fn full_names(name: &str, settings: &Config) -> Vec<String> {
     if name.ends_with('.') {
         return vec![name.to_owned()];
     }
-    let domains = values(settings, &["search", "domain"]).last();
-    let names = domains.into_iter().flatten().map(|domain| format!("{name}.{domain}"));
+    let names = settings.get_last_search_or_domain().map(|domain| format!("{name}.{domain}"));
     names.chain([name.to_owned()]).collect()
 }
 
 /// Asks one name server for the IPv4 address of `name`.
 fn denies(server: SocketAddr, name: &str) -> io::Result<bool> {
+    // No server can know a name that DNS does not allow.
+    let Ok(name) = Name::new(name) else { return Ok(true) };
     let any: IpAddr =
         if server.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     let socket = UdpSocket::bind((any, 0))?;
     // The system has picked the port at random, so it also serves as the number of the query.
-    let number = socket.local_addr()?.port().to_be_bytes();
-    // The header asks for recursion, and announces one question.
-    let mut query = [&number[..], &[1, 0, 0, 1, 0, 0, 0, 0, 0, 0]].concat();
-    for label in name.split('.').filter(|label| !label.is_empty()) {
-        let Ok(len @ ..64) = u8::try_from(label.len()) else { return Ok(true) };
-        query.extend([len].into_iter().chain(label.bytes()));
-    }
-    query.extend([0, 0, 1, 0, 1]);
+    let number = socket.local_addr()?.port();
     socket.connect(server)?;
     socket.set_read_timeout(Some(TIMEOUT))?;
-    socket.send(&query)?;
+    socket.send(&query(number, &name))?;
     let mut answer = [0; 512];
     let len = socket.recv(&mut answer)?;
-    let has_records = answer[6..8] != [0, 0];
-    Ok(len >= 12 && answer[..2] == number && DENIALS.contains(&(answer[3] & 15)) && !has_records)
+    let answer = &answer[..len];
+    let code = header_buffer::rcode(answer);
+    Ok(header_buffer::id(answer) == Ok(number)
+        && matches!(code, Ok(RCODE::NoError | RCODE::NameError))
+        && header_buffer::answers(answer) == Ok(0))
+}
+
+/// Returns the query for an IPv4 address. `simple_dns::Packet` could write it too, but would add
+/// 100 kB of code for all types of records to the library.
+fn query(number: u16, name: &Name<'_>) -> Vec<u8> {
+    // The header asks for recursion, and announces one question.
+    let mut query = [&number.to_be_bytes()[..], &[1, 0, 0, 1, 0, 0, 0, 0, 0, 0]].concat();
+    for label in name.as_bytes() {
+        query.push(label.len() as u8);
+        query.extend(label);
+    }
+    // The end of the name, the type A, and the class IN.
+    query.extend([0, 0, 1, 0, 1]);
+    query
 }
 
 #[cfg(test)]
@@ -104,6 +103,7 @@ mod tests {
     #[test]
     fn a_name_is_tried_in_the_domains_of_the_last_line() {
         let settings = "search old\nsearch prod.svc svc\nnameserver 10.0.0.1\n";
+        let settings = &Config::parse(settings).expect("valid settings");
         assert_eq!(full_names("shop", settings), ["shop.prod.svc", "shop.svc", "shop"]);
         assert_eq!(full_names("shop.", settings), ["shop."]);
     }
@@ -112,11 +112,12 @@ mod tests {
     fn only_an_answer_without_an_error_or_a_record_is_a_denial() {
         let server = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
         let address = server.local_addr().expect("an address");
+        assert_eq!(denies(address, &"a".repeat(64)).ok(), Some(true));
         // NXDOMAIN, NOERROR, SERVFAIL, REFUSED, and an address.
         for (code, records, is_denial) in
             [(3, 0, true), (0, 0, true), (2, 0, false), (5, 0, false), (0, 1, false)]
         {
-            let asking = std::thread::spawn(move || denies(address, "shop.internal"));
+            let asking = std::thread::spawn(move || denies(address, "shop.internal."));
             let mut query = [0; 512];
             let (len, client) = server.recv_from(&mut query).expect("a query");
             assert_eq!(query[12..len], *b"\x04shop\x08internal\0\0\x01\0\x01");
