@@ -47,6 +47,12 @@ def what_is_missing() -> str | None:
     return f"status {done.returncode}: {done.stderr.strip()}" if done.returncode else None
 
 
+def skip(what: str) -> bool:
+    """Report a skip, and return whether it counts as passed. With STRICT=1, it does not."""
+    print(f"SKIPPED: {what}", flush=True)
+    return os.environ.get("STRICT", "") in ("", "0")
+
+
 def run_inside(plan: Plan, directory: Path) -> bool:
     """Run a plan, and check its history. The last line of the output is a summary."""
     print(plan, flush=True)
@@ -69,7 +75,8 @@ def run_inside(plan: Plan, directory: Path) -> bool:
 def run(words: list[str], is_quiet: bool = True) -> bool:
     """Run a plan in a sandbox. Keep its directory only if it fails."""
     if parse(words).old and not LAST_RELEASE.site.exists():
-        print("SKIPPED: chaos with the last release: tests/compat/prepare.py has not built it")
+        if not skip("chaos with the last release: tests/compat/prepare.py has not built it"):
+            return False
         words = [*words, "old=0"]
     RESULTS.mkdir(parents=True, exist_ok=True)
     directory, began = Path(tempfile.mkdtemp(prefix=f"{words[0]}-", dir=RESULTS)), time.monotonic()
@@ -117,11 +124,9 @@ def main(words: list[str]) -> bool:
         return run_inside(parse(words), Path(os.environ[INSIDE]))
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     if missing := what_is_missing():
-        print(f"SKIPPED: the chaos test needs namespaces, iproute2 and nftables: {missing}")
-        return True
+        return skip(f"the chaos test needs namespaces, iproute2 and nftables: {missing}")
     if not Path("/proc/self/schedstat").exists():
-        print("SKIPPED: the chaos test finds no calm time, because the kernel has no schedstat")
-        return True
+        return skip("the chaos test finds no calm time, because the kernel has no schedstat")
     match words:
         case ["ci"]:
             return all(each(run_all, [[line.split() for line in lane] for lane in CI]))
