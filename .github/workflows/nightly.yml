@@ -45,7 +45,8 @@ jobs:
         with: { init-shell: none }
       - run: apt-get update && apt-get install -y python3-dev python3-venv
       - run: source .ci/install && ${{ matrix.command }}
-      - if: failure()
+      # A job that reaches its time limit is cancelled, which is no failure.
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.name }}
