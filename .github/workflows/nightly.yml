@@ -20,7 +20,7 @@ jobs:
       matrix:
         include:
           - name: search
-            command: make search
+            command: make search DEEP=1
           - name: soak
             command: make soak
           - name: compat

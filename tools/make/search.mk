@@ -3,12 +3,13 @@
 ##@ Searching for new faults
 
 SEARCH_SECONDS ?= 3600
-# One run of a thousand nodes can take an hour.
-HANG_SECONDS ?= 6000
+# DEEP=1 adds the searches in modules named `deep`. One run of a thousand nodes can take an hour.
+search-deep := $(filter-out 0,$(DEEP))
+HANG_SECONDS ?= $(if $(search-deep),6000,1800)
 
-search: test-programs ## Runs all random searches with new seeds for an hour. ONLY=NAME selects some
+search: test-programs ## Runs the random searches with new seeds for an hour. ONLY=NAME selects some
 	@$(PYTHON) -m tools.search --cargo $(CARGO) --seconds $(SEARCH_SECONDS) \
-		--hang-seconds $(HANG_SECONDS) $(ONLY)
+		--hang-seconds $(HANG_SECONDS) $(if $(search-deep),--deep) $(ONLY)
 
 suites += test-search
 

@@ -61,18 +61,25 @@ def report(schedule: Schedule, failures: list[Failure], logs: Path) -> None:
         print(failure.command)
 
 
-def find(cargo: str, copies: Path, only: list[str]) -> list[Search]:
-    """Return the searches whose names contain a word of `only`, or all, in a random order."""
+def find(cargo: str, copies: Path) -> list[Search]:
+    """Return all searches, in a random order."""
     seeded = sources.seeded_tests(sources.read(Path.cwd()))
     searches = []
     for program in programs.build(cargo, copies):
         searches += programs.searches_in(program, seeded)
+    random.shuffle(searches)
+    return searches
+
+
+def select(searches: list[Search], only: list[str], *, with_deep: bool) -> list[Search]:
+    """Return the searches whose names contain a word of `only`, or all if it is empty."""
+    searches = [search for search in searches if with_deep or not search.is_deep]
     for word in only:
         if not any(word in search.name for search in searches):
-            sys.exit(f"make search: no search has {word!r} in its name")
+            hint = "" if with_deep else ". DEEP=1 adds the largest searches"
+            sys.exit(f"make search: no search has {word!r} in its name{hint}")
     if only:
         searches = [search for search in searches if any(word in search.name for word in only)]
-    random.shuffle(searches)
     return searches
 
 
@@ -82,12 +89,14 @@ def main() -> int:
     parser.add_argument("--cargo", required=True)
     parser.add_argument("--seconds", type=float, required=True)
     parser.add_argument("--hang-seconds", type=float, required=True)
+    parser.add_argument("--deep", action="store_true")
     parser.add_argument("only", nargs="*")
     arguments = parser.parse_args()
 
     Path("target/search").mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="programs-", dir=Path("target").resolve()) as copies:
-        schedule = Schedule(find(arguments.cargo, Path(copies), arguments.only))
+        searches = find(arguments.cargo, Path(copies))
+        schedule = Schedule(select(searches, arguments.only, with_deep=arguments.deep))
         logs = Path("target/search") / time.strftime("%Y-%m-%d-%H%M%S")
         logs.mkdir(exist_ok=True)
         runner = Runner(logs, arguments.hang_seconds, threading.Event())

@@ -24,6 +24,11 @@ class Search:
     name: str
     is_slow: bool
 
+    @property
+    def is_deep(self) -> bool:
+        """Whether the test is in a module `deep`. One run of such a test can take an hour."""
+        return "deep" in self.name.split("::")[:-1]
+
 
 def build(cargo: str, copies: Path) -> list[Program]:
     """Return copies of all test programs, so that a later build does not change them."""

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tools.search import sources
-from tools.search.__main__ import report, search_for
+from tools.search.__main__ import report, search_for, select
 from tools.search.programs import Program, Search, searches_in
 from tools.search.run import Runner
 from tools.search.schedule import Schedule
@@ -91,6 +91,18 @@ def test_both_forms_of_a_search_are_listed(tmp_path: Path) -> None:
     found = searches_in(script(tmp_path, "list", text).program, {"quick", "long", "c"})
     expected = [("m::a::long", True), ("m::a::quick", False), ("c", False)]
     assert [(search.name, search.is_slow) for search in found] == expected
+
+
+def test_a_deep_search_runs_only_on_request(tmp_path: Path) -> None:
+    names = ("faults::deep::thousand", "faults::thirty", "too_deep::deep")
+    deep, usual, other = (script(tmp_path, name, "") for name in names)
+    searches = [deep, usual, other]
+    assert select(searches, [], with_deep=False) == [usual, other]
+    assert select(searches, [], with_deep=True) == searches
+    assert select(searches, ["faults"], with_deep=False) == [usual]
+    assert select(searches, ["thousand"], with_deep=True) == [deep]
+    with pytest.raises(SystemExit, match="DEEP=1"):
+        select(searches, ["thousand"], with_deep=False)
 
 
 def test_searches_get_equal_time_however_long_their_runs_are(tmp_path: Path) -> None:
