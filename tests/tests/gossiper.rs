@@ -111,11 +111,23 @@ fn is_alive(id: usize) -> impl Fn(&Member) -> bool {
 /// Checks that the members from `first` on stay alive for each other.
 #[track_caller]
 fn stay_alive(net: &mut Cluster, first: usize, ms: u64) {
+    if let Some(verdict) = wrong_verdict(net, first, ms) {
+        panic!("{verdict}");
+    }
+}
+
+/// Runs for some time. If a member from `first` on fails for another one, describes the first case.
+fn wrong_verdict(net: &mut Cluster, first: usize, ms: u64) -> Option<String> {
     let (count, mut seen) = (net.processes.len(), vec![0; net.processes.len()]);
+    let mut verdict = None;
     net.watch(ms, |at, member| {
         let changes = member.host.member_change_count();
-        if at >= first && std::mem::replace(&mut seen[at], changes) != changes {
-            (first..count).for_each(|id| assert!(is_alive(id)(member), "{id} has failed at {at}"));
+        if at >= first
+            && std::mem::replace(&mut seen[at], changes) != changes
+            && let Some(id) = (first..count).find(|id| !is_alive(*id)(member))
+        {
+            verdict.get_or_insert_with(|| format!("{id} has failed at {at}"));
         }
     });
+    verdict
 }

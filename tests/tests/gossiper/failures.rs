@@ -6,10 +6,11 @@ use fastrand::Rng;
 use plasmid_core::{Config, Gossiper, Host, MemberState, Mode, Rounds, Status};
 use plasmid_tests::datagrams::{Member, name, options, process};
 use plasmid_tests::search;
-use plasmid_tests::seeds::{Coverage, catch, run_all};
+use plasmid_tests::seeds::{Coverage, run_all};
 
 use super::{
     Cluster, VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive,
+    wrong_verdict,
 };
 
 #[test]
@@ -240,7 +241,7 @@ fn a_chain_usually_stays_alive_under_loss() {
     run_all(20, &[("runs without a wrong verdict", 0.75)], |seed| {
         let mut net = cluster(seed, 8);
         net.loss = Box::new(|from, to| if from.abs_diff(to) == 1 { 0.3 } else { 1.0 });
-        let has_stayed = catch(|| stay_alive(&mut net, 0, 120_000)).is_ok();
+        let has_stayed = wrong_verdict(&mut net, 0, 120_000).is_none();
         Coverage::from([("runs without a wrong verdict", has_stayed.into())])
     });
 }
