@@ -230,16 +230,25 @@ fn a_link_to_a_missing_file_is_followed() {
 #[cfg(unix)]
 #[test]
 fn a_new_file_stays_in_its_directory_when_a_link_changes() {
+    use std::os::unix::fs::{MetadataExt as _, symlink};
     let dir = TempDir::new("current");
-    let (old, current) = (dir.0.join("old"), dir.0.join("current"));
+    let [old, next, current] = ["old", "next", "current"].map(|name| dir.0.join(name));
     fs::create_dir(&old).expect("a directory");
-    std::os::unix::fs::symlink(&old, &current).expect("a link");
+    fs::create_dir(&next).expect("a directory");
+    symlink(&old, &current).expect("a link");
     let host = open(&current.join("state")).expect("the file opens");
+    let first_file = fs::File::open(old.join("state")).expect("a file");
     fs::remove_file(&current).expect("a link");
+    symlink(&next, &current).expect("a link");
     // These writes make the host replace its file.
     for n in 0..10 {
         host.set("k", [n; 20_000]).expect("the disk works");
     }
+    host.set("color", "red").expect("the disk works");
+    drop(host);
+    assert_eq!(fs::read_dir(&next).expect("a directory").count(), 0);
+    assert_eq!(first_file.metadata().expect("a file").nlink(), 0, "the file was not replaced");
+    assert_eq!(color(&old.join("state")), Some(b"red".to_vec()));
 }
 
 #[cfg(unix)]
