@@ -59,8 +59,9 @@ impl Written {
         for (key, writes) in &mut self.shared {
             let reached = |at: usize| reached(&net.processes[at], key, writes);
             let by_others = net.running().map(reached).max().expect("a process");
-            for lost in by_others..reached(at) {
-                writes[lost].may_be_lost = true;
+            let by_killed = reached(at);
+            for write in writes.iter_mut().take(by_killed).skip(by_others) {
+                write.may_be_lost = true;
             }
         }
     }
