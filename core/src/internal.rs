@@ -47,6 +47,7 @@ pub use crate::round::lack::{Lack, Lacks};
 pub use crate::round::terms::{StreamTerms, Terms};
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::{Backlog, Pusher};
+pub use crate::text::{NotText, decode_text, decode_text_lossy};
 pub use crate::totals::Room;
 use crate::totals::Totals;
 pub use crate::warnings::throttle::Throttle;

@@ -71,6 +71,7 @@ mod shared;
 mod sketch;
 mod state;
 mod stream;
+mod text;
 mod totals;
 mod visitors;
 mod warnings;

@@ -9,6 +9,5 @@ mod table;
 #[cfg(test)]
 mod tests;
 mod text;
-pub(crate) mod text_file;
 pub(crate) mod value;
 pub(crate) mod values;

@@ -89,9 +89,7 @@ impl Card {
         let words =
             |start| text.lines().find_map(|line| Some(line.strip_prefix(start)?.split(' ')));
         let mut head = words("gossiper ")?;
-        let digits = head.next()?;
-        let byte = |at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
-        let address: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+        let address = base16ct::mixed::decode_vec(head.next()?).ok()?;
         check_address(&address).ok()?;
         let timeout_ms = head.next()?.parse::<u64>().ok()?.min(MAX_TIMEOUT_MS);
         let bytes_per_second = head.next().and_then(|word| word.parse().ok()).unwrap_or(0);
@@ -114,8 +112,7 @@ impl Card {
 
 impl fmt::Display for Card {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("gossiper ")?;
-        self.address.iter().try_for_each(|byte| write!(f, "{byte:02x}"))?;
+        write!(f, "gossiper {:x}", base16ct::HexDisplay(&self.address))?;
         match self.bytes_per_second {
             0 => writeln!(f, " {}", self.timeout_ms)?,
             rate => writeln!(f, " {} {rate}", self.timeout_ms)?,

@@ -5,9 +5,9 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use plasmid_core::Secret;
+use plasmid_core::internal::decode_text_lossy;
 
 use crate::error::InvalidOption;
-use crate::options::text_file::decode;
 use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::Values;
 use crate::sys;
@@ -231,8 +231,9 @@ fn read_secrets(path: &Path) -> Result<Vec<Secret>, InvalidOption> {
     {
         return Ok(vec![secret]);
     }
-    let text = decode(&bytes).map_err(|error| refuse(format!("cannot be read: {error}")))?;
-    let lines = text.trim_start_matches('\u{feff}').split("\r\n");
+    let text =
+        decode_text_lossy(&bytes).map_err(|error| refuse(format!("cannot be read: {error}")))?;
+    let lines = text.split("\r\n");
     let mut secrets = Vec::new();
     for (line, number) in lines.flat_map(|part| part.split(['\n', '\r'])).zip(1_u32..) {
         let line = line.trim();
