@@ -95,8 +95,6 @@ pub enum Warning {
     Stalled { ids: Vec<Vec<u8>> },
     /// The changes of a peer have waited for their link for too long.
     SlowLink { peer: Vec<u8> },
-    /// The program has sent a message, which this member mistakes for a key.
-    MemberPredatesMessages { id: Vec<u8> },
     /// A forked child reads the node of its parent.
     InheritedNode,
 
@@ -144,7 +142,6 @@ impl Warning {
             Warning::DifferentZones(_) => "zone",
             Warning::Stalled { .. } => "stalled",
             Warning::SlowLink { .. } => "slow link",
-            Warning::MemberPredatesMessages { .. } => "old member",
             Warning::InheritedNode => "inherited node",
             Warning::Other { subject, .. } => subject,
         }
@@ -366,13 +363,6 @@ impl fmt::Display for Warning {
                  less, or use a faster link. If several machines are behind that link, give them a \
                  zone of their own, so that each change crosses it once",
                 peer.escape_ascii()
-            ),
-            Warning::MemberPredatesMessages { id } => write!(
-                f,
-                "the member '{}' runs plasmid 0.1.1 or earlier. Its program sees this node's \
-                 messages as keys with binary values, and can fail on them. Upgrade all members \
-                 before any sends messages",
-                id.escape_ascii()
             ),
             Warning::InheritedNode => f.write_str(
                 "this process has inherited the node through a fork, so it reads values that never \

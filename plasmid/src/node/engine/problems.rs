@@ -24,7 +24,6 @@ pub(super) struct Problems {
     /// The status that the program has, and the warnings that it has yet to get.
     reported: Status,
     warnings: Vec<Warning>,
-    has_warned_of_messages: bool,
 }
 
 impl Problems {
@@ -105,17 +104,6 @@ impl Problems {
         Ok(true)
     }
 
-    /// Warns once if the program has sent a message while an old member mistakes messages for keys.
-    pub(super) fn check_messages(&mut self, host: &Host, roster: &Roster) {
-        if !self.has_warned_of_messages
-            && host.read(plasmid_core::Host::has_messages) == Ok(true)
-            && let Some(member) = roster.up().find(|member| member.predates_messages())
-        {
-            self.has_warned_of_messages = true;
-            self.log(Warning::MemberPredatesMessages { id: member.id.to_vec() });
-        }
-    }
-
     pub(super) fn on_tick(
         &mut self,
         liveness: &Liveness,
@@ -126,7 +114,6 @@ impl Problems {
         self.current.problems.expire(cx.now);
         // The host has limited these by subject. As texts, they pass the mailbox too.
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
-        self.check_messages(cx.host, cx.roster);
         let stalled = stalled_members(liveness, cx);
         let zones = different_zones(cx.roster);
         let ring = ring.map(|text| Warning::Other { subject: "ring".into(), text });

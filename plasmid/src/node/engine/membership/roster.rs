@@ -60,11 +60,6 @@ impl RosterEntry {
         !self.takes_part() && !self.text.is_empty() && !self.text.starts_with(b"gossiper ")
     }
 
-    /// Whether the member runs an old release that mistakes the messages of programs for keys.
-    pub(crate) fn predates_messages(&self) -> bool {
-        self.is_earlier_node() || self.card.place.has_earlier_ring
-    }
-
     /// The incarnation before the current one. A member refutes a report of its loss by adding 1.
     /// A new process starts with a random number, so it does not look like a refutation.
     pub(crate) fn previous_incarnation(&self) -> Option<Tag> {
