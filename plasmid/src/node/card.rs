@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
-pub(crate) use crate::node::card::lines::{Cause, Lines, LostMember, MAX_HEARD};
+pub(crate) use crate::node::card::lines::{Cause, Lines, MAX_HEARD};
 
 use crate::node::card::mapped::Mapped;
 use crate::node::card::place::Place;
@@ -176,14 +176,12 @@ impl Card {
 mod tests {
     use std::time::Duration;
 
-    use super::tag::Tag;
+    use super::tag::{TAG_LEN, Tag};
     use super::*;
 
     #[test]
     fn a_card_round_trips() {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
-        let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
-        let asked = vec![LostMember { id: b"web-2".to_vec(), last: (1, 2) }];
         let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
         let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
         let liveness = Lines {
@@ -192,8 +190,6 @@ mod tests {
             hears,
             reports: reports.into(),
             vouches: vec![Tag(8)],
-            lost,
-            asked,
             crowd: None,
         };
         let mut card = Card { addresses: addresses.to_vec(), liveness, ..Card::default() };
@@ -218,24 +214,19 @@ mod tests {
 
     #[test]
     fn a_card_omits_reports_beyond_its_size_limit() {
-        let lost = (0..99).map(|id| LostMember { id: vec![id; 128], last: (1, 1) });
         let hears = (0..400).map(Tag).collect();
-        let mut liveness = Lines { hears, lost: lost.collect(), ..Lines::default() };
-        for (reports, fitting) in [(0, (0, 4)), (1000, (183, 0))] {
-            liveness.reports = (0..reports).map(|life| (Cause::Closed, Tag(life))).collect();
-            let text = Card { liveness: liveness.clone(), ..Card::default() }.encode();
-            assert!((MAX_BYTES - 300..=MAX_BYTES).contains(&text.len()), "{}", text.len());
-            let read = Card::parse(&text).liveness;
-            assert_eq!(read.hears, liveness.hears);
-            assert_eq!(read.reports[..], liveness.reports[..fitting.0]);
-            assert_eq!(read.lost[..], liveness.lost[..fitting.1]);
-        }
+        let reports = (0..1000).map(|life| (Cause::Closed, Tag(life))).collect();
+        let liveness = Lines { hears, reports, ..Lines::default() };
+        let text = Card { liveness: liveness.clone(), ..Card::default() }.encode();
+        assert!((MAX_BYTES - TAG_LEN + 1..=MAX_BYTES).contains(&text.len()), "{}", text.len());
+        let read = Card::parse(&text).liveness;
+        assert_eq!(read.hears, liveness.hears);
+        assert!(read.reports.len() > 100 && liveness.reports.starts_with(&read.reports));
     }
 
     #[test]
     fn unknown_and_malformed_lines_are_skipped() {
-        let text =
-            b"at nowhere\nat 10.0.0.7:7527\nrack a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
+        let text = b"at nowhere\nat 10.0.0.7:7527\nrack a\nlost 77 1 1\nlife 7 1\n\xff\n";
         let addresses = vec!["10.0.0.7:7527".parse().expect("an address")];
         assert_eq!(Card::parse(text), Card { addresses, ..Card::default() });
         assert_eq!(Card::parse(b"zone \x1b[2J\nmachine 1234567890abc\n"), Card::default());

@@ -11,9 +11,6 @@
 //! closed <Tag>*
 //! silent <Tag>*
 //! vouches <Tag>*                 reported incarnations that have since answered its pings
-//! lost 7765622d31 1766558400 17  for earlier releases: the member `web-1` has failed, and its last
-//!                                known update has this generation and version
-//! ask 7765622d31 1766558400 17   for earlier releases: `web-1` should write a newer update
 //! ```
 
 use std::fmt::Write as _;
@@ -41,17 +38,9 @@ pub(crate) enum Cause {
 const CAUSES: [(&str, Cause); 3] =
     [("refused", Cause::Refused), ("closed", Cause::Closed), ("silent", Cause::Silent)];
 
-/// A member in a line for earlier releases.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct LostMember {
-    pub(crate) id: Vec<u8>,
-    /// The generation and version of the member's latest update that the writer of the line has.
-    pub(crate) last: (u64, u64),
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines {
-    /// `None` on the card of an earlier release.
+    /// `None` unless the card is that of a node.
     pub(crate) incarnation: Option<u64>,
     pub(crate) timeout: Option<Duration>,
     /// The members that answer pings. If the card has a `crowd`, its reader fills this from that.
@@ -59,8 +48,6 @@ pub(crate) struct Lines {
     pub(crate) crowd: Option<Crowd>,
     pub(crate) reports: Vec<(Cause, Tag)>,
     pub(crate) vouches: Vec<Tag>,
-    pub(crate) lost: Vec<LostMember>,
-    pub(crate) asked: Vec<LostMember>,
 }
 
 impl Lines {
@@ -80,11 +67,6 @@ impl Lines {
             ["hears", tags] => self.hears.extend(Tag::parse_all(tags)),
             ["crowd", filter, except] => self.crowd = Crowd::parse(filter, except),
             ["vouches", tags] => self.vouches.extend(Tag::parse_all(tags)),
-            [kind @ ("lost" | "ask"), id, generation, version] => {
-                let last = generation.parse().ok().zip(version.parse().ok());
-                let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
-                if kind == "lost" { &mut self.lost } else { &mut self.asked }.extend(lost);
-            }
             [word, tags] => {
                 for (_, cause) in CAUSES.into_iter().filter(|(name, _)| *name == word) {
                     self.reports.extend(Tag::parse_all(tags).map(|tag| (cause, tag)));
@@ -114,16 +96,6 @@ impl Lines {
             let tags = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, tag)| *tag);
             put_tags(text, name, tags, max_bytes);
         }
-        let lost = self.lost.iter().map(|member| ("lost", member));
-        let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));
-        for (kind, LostMember { id, last: (generation, version) }) in all {
-            let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
-            let line = format!("{kind} {id} {generation} {version}\n");
-            if text.len() + line.len() > max_bytes {
-                return;
-            }
-            text.push_str(&line);
-        }
     }
 }
 
@@ -133,11 +105,4 @@ fn put_tags(text: &mut String, name: &str, tags: impl Iterator<Item = Tag>, max_
     if !tags.is_empty() {
         text.extend([name, " ", &tags, "\n"]);
     }
-}
-
-fn parse_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> =
-        text.chars().map(|digit| digit.to_digit(16).map(|digit| digit as u8)).collect();
-    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
-    Some(digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect())
 }

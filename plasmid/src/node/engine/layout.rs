@@ -415,8 +415,7 @@ impl Layout {
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
         let own = self.plan.own();
         let relay = self.path.first().copied();
-        let has_direct = relay.is_some() && !self.plan.has_earlier_node;
-        let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_late && peer.relay() == relay;
+        let is_direct = |peer: &Peer<'_>| relay.is_some() && !peer.is_late && peer.relay() == relay;
         let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
         let clients =

@@ -48,7 +48,7 @@ use plasmid_core::MemberState;
 use plasmid_core::internal::Control;
 
 use crate::node::card::tag::Tag;
-use crate::node::card::{Cause, Lines, LostMember};
+use crate::node::card::{Cause, Lines};
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::health::Interest;
 use crate::node::engine::links::link::{CloseReason, Link, Sign};
@@ -262,8 +262,8 @@ impl Liveness {
         let reports = Reports::new(roster, |_| true);
         self.take_over(&reports, cx);
         self.losses.follow(roster, now);
-        let earlier = roster.members().iter().filter(|member| !member.takes_part());
-        for member in earlier.filter(|it| self.losses.of(it.tag).is_ending(it, now)) {
+        let plain_hosts = roster.members().iter().filter(|member| !member.takes_part());
+        for member in plain_hosts.filter(|it| self.losses.of(it.tag).is_ending(it, now)) {
             self.suspicions.carry_over(member);
             self.verdicts.carry_over(member);
         }
@@ -344,7 +344,7 @@ impl Liveness {
             );
             chain
         });
-        // An earlier release may have no watcher, so it is enough that any host has heard from it.
+        // A host without a node may have no watcher, so any host that has heard it is enough.
         let is_unheard = |it: &RosterEntry| (it.takes_part() || !it.is_heard) && !chain.covers(it);
         let state = |member: &RosterEntry| match member.state {
             _ if member.card.is_stopped => MemberState::Stopped,
@@ -366,21 +366,15 @@ impl Liveness {
         };
         let heard = self.watch.members().filter_map(|tag| self.suspicions.get(tag));
         lines.vouches = heard.filter(|it| it.can_vouch()).map(|it| it.incarnation).collect();
-        let mut add = |tag: Tag, report: Option<Cause>, is_listed: bool| {
-            let Some(member) = roster.get(tag) else { return };
-            let line =
-                || LostMember { id: member.id.clone(), last: (member.generation, member.version) };
-            if let Some(cause) = report {
+        let suspected = self.suspicions.iter().map(|(tag, it)| (tag, it.report));
+        let failed = self.verdicts.with_reports().map(|(tag, it)| (tag, it.report));
+        for (tag, report) in suspected.chain(failed) {
+            if let Some(cause) = report
+                && let Some(member) = roster.get(*tag)
+            {
                 lines.reports.push((cause, member.incarnation));
             }
-            if is_listed {
-                lines.lost.push(line());
-            } else if report.is_some() && member.is_earlier_node() {
-                lines.asked.push(line());
-            }
-        };
-        self.suspicions.iter().for_each(|(tag, it)| add(*tag, it.report, false));
-        self.verdicts.with_lines().for_each(|(tag, it)| add(*tag, it.report, it.is_listed));
+        }
         lines.shorten(roster.members().iter().map(|member| member.tag))
     }
 

@@ -134,8 +134,8 @@ pub(super) const URGENT_STAGGER: Duration = scale(PROMPT, 3, 4);
 /// A report stays on the card for this long after its member has failed, so that all nodes see it.
 pub(super) const REPORT: Duration = FAILURE_TIMEOUT;
 
-/// An earlier release, or a host without a node, needs no watcher until no host has heard from it
-/// for this long, plus one tick for each live member. Its signs of life spread faster than that.
+/// A host without a node needs no watcher until no host has heard from it for this long,
+/// plus one tick for each live member. Its signs of life spread faster than that.
 pub(super) const SILENCE: Duration = scale(FAILURE_TIMEOUT, 6, 1);
 
 /// The interval of the pings that bring a failed member back. That takes at least half a second,

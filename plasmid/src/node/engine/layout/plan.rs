@@ -60,9 +60,6 @@ pub(super) struct LayoutPlan {
     pub(super) group: Vec<ShortId>,
     /// The members of all groups of which this node is a member.
     fellows: BTreeSet<ShortId>,
-    /// Whether a member runs an earlier release, which rules out direct pushes. It sends each
-    /// change to many nodes, and each of them would repeat the change for its whole group.
-    pub(super) has_earlier_node: bool,
     /// Whether another member on this machine shares memory. Failed ones count: they may resume.
     pub(super) has_sharer: bool,
     /// Whether no live node that shares memory on this machine is older. False while starting.
@@ -83,26 +80,18 @@ impl LayoutPlan {
         let visitor = Seat { rank: visitor, position: roster.position(), shares_memory: false };
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
-        let has_earlier_node = roster.up().any(RosterEntry::is_earlier_node);
         let siblings = roster.members().iter().filter(|it| it.is_sibling && !it.card.is_stopped);
         let mut sharers = siblings.filter(|it| it.card.place.shares_memory).peekable();
         let has_sharer = sharers.peek().is_some();
         let mut sharers = sharers.filter(|it| it.card.mapped != Some(Mapped::Failed));
         let is_eldest =
             is_settled && !sharers.any(|it| it.is_up() && it.generation < own.rank.generation);
-        let flags = [has_earlier_node, has_sharer, is_eldest];
-        let before = [self.has_earlier_node, self.has_sharer, self.is_eldest];
+        let flags = [has_sharer, is_eldest];
+        let before = [self.has_sharer, self.is_eldest];
         if seats == self.seats && own == self.own && flags == before {
             return false;
         }
-        *self = LayoutPlan {
-            seats,
-            own,
-            has_earlier_node,
-            has_sharer,
-            is_eldest,
-            ..LayoutPlan::default()
-        };
+        *self = LayoutPlan { seats, own, has_sharer, is_eldest, ..LayoutPlan::default() };
         self.order_relays();
         true
     }

@@ -6,8 +6,8 @@ use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
+use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::card::{Cause, LostMember};
 use crate::node::engine::membership::position::LayoutPosition;
 use crate::node::engine::membership::roster::{Roster, RosterEntry};
 
@@ -87,8 +87,6 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
 pub(super) struct Reports {
     /// The strongest cause for each incarnation.
     causes: BTreeMap<Tag, Cause>,
-    /// How many cards list each member's current version as `lost` (failed, for earlier releases).
-    lost: BTreeMap<Tag, usize>,
 }
 
 impl Reports {
@@ -96,7 +94,6 @@ impl Reports {
     /// `is_covered`, because any other one may be deaf itself.
     pub(super) fn new(roster: &Roster, is_covered: impl Fn(&RosterEntry) -> bool) -> Self {
         let mut causes = BTreeMap::new();
-        let mut lost = BTreeMap::new();
         let mut add = |incarnation: Tag, cause: Cause| {
             let strongest = causes.entry(incarnation).or_insert(cause);
             *strongest = cause.max(*strongest);
@@ -105,24 +102,12 @@ impl Reports {
             let reports = witness.card.liveness.reports.iter();
             let reports = reports.filter(|it| it.0 > Cause::Silent || is_covered(witness));
             reports.for_each(|(cause, incarnation)| add(*incarnation, *cause));
-            let about =
-                |line: &LostMember| roster.with_id(&line.id).filter(|it| is_about(line, it));
-            for member in witness.card.liveness.lost.iter().filter_map(about) {
-                *lost.entry(member.tag).or_default() += 1;
-                // The line does not tell why. Earlier releases have no other kind of report.
-                let cause = if member.takes_part() { Cause::Silent } else { Cause::Closed };
-                add(member.incarnation, cause);
-            }
         }
-        Reports { causes, lost }
+        Reports { causes }
     }
 
     pub(super) fn about(&self, member: &RosterEntry) -> Option<Cause> {
         self.causes.get(&member.incarnation).copied()
-    }
-
-    pub(super) fn lost_lines(&self, member: &RosterEntry) -> usize {
-        self.lost.get(&member.tag).copied().unwrap_or(0)
     }
 }
 
@@ -140,13 +125,6 @@ pub(super) fn is_asked(roster: &Roster, own: &RosterEntry, hears: &[Tag]) -> boo
         let lines = &member.card.liveness;
         let mut reports = lines.reports.iter().filter(|(_, about)| *about == own.incarnation);
         reports.any(|(cause, _)| *cause > Cause::Silent || chain.covers(member))
-            || lines.lost.iter().chain(&lines.asked).any(|line| is_about(line, own))
     };
     !hears.is_empty() && roster.members().iter().any(asks)
-}
-
-/// A line counts only for the current version. An older one has been answered, and a newer one must
-/// wait until this host has caught up.
-fn is_about(line: &LostMember, member: &RosterEntry) -> bool {
-    line.last == (member.generation, member.version) && line.id == member.id
 }

@@ -95,7 +95,7 @@ pub(super) struct Case {
     pub(super) limit: Duration,
     /// The member's `failure_timeout`, if it is not the default.
     pub(super) timeout: Option<Duration>,
-    /// Whether the member refutes reports. Earlier releases and hosts without a node do not.
+    /// Whether the member refutes reports. A host without a node does not.
     pub(super) takes_part: bool,
 }
 

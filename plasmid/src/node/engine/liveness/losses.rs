@@ -47,7 +47,7 @@ impl Trouble {
         self.loss.filter(|it| it.incarnation == Some(incarnation) && it.at + RECENT >= since)
     }
 
-    /// Whether the member is an earlier release that was lost a moment ago. Its last updates can
+    /// Whether the member is a host without a node that was lost a moment ago. Its last updates can
     /// still arrive, and do not show that it lives.
     pub(super) fn is_ending(&self, member: &RosterEntry, now: Duration) -> bool {
         !member.takes_part() && self.loss.is_some_and(|loss| now < loss.at + RECENT / 2)

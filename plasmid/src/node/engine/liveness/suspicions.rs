@@ -111,7 +111,7 @@ impl Suspicions {
         for member in roster.up() {
             let machine = member.position.machine();
             let is_fetching = member.card.phase == Phase::Starting && fetching.contains(&machine);
-            // Perhaps no node pings an earlier release or a plain host, so any sign of life counts.
+            // Perhaps no node pings a host without a node, so any sign of life counts.
             let is_recent = !member.takes_part()
                 && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
             let is_covered = chain.covers(member);

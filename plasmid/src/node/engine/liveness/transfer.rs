@@ -10,7 +10,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::suspicions::Suspicions;
-use crate::node::engine::liveness::verdicts::{Verdicts, WITNESSES};
+use crate::node::engine::liveness::verdicts::Verdicts;
 use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::{AFTER_CLOSED, BURST, MAX_PATIENCE};
 
@@ -56,8 +56,7 @@ impl Transfer {
         self.expires_at = cx.now + AFTER_CLOSED;
     }
 
-    /// Returns the peers' opinions of the members whose cards have arrived. Earlier releases send
-    /// none, so their verdicts come from their cards.
+    /// Returns the peers' opinions of the members whose cards have arrived.
     pub(super) fn take<'a>(
         &mut self,
         reports: &Reports,
@@ -71,16 +70,11 @@ impl Transfer {
         // Find the members that some peer hears: after a partition, both sides accuse live members.
         let mut chain = Chain::new(roster);
         chain.extend(cx.peers().map(|it| it.tag), RosterEntry::is_up);
-        let witnesses = WITNESSES.min(roster.up_count().saturating_sub(1)).max(1);
         // A newcomer believes its peers. A node that returns has opinions of its own.
         let is_newcomer = !is_settled || self.is_new;
         let mut taken = Vec::new();
         for member in roster.up() {
-            let deadline = match self.deadlines.remove(&member.incarnation) {
-                Some(deadline) => deadline,
-                None if is_newcomer && reports.lost_lines(member) >= witnesses => now,
-                None => continue,
-            };
+            let Some(deadline) = self.deadlines.remove(&member.incarnation) else { continue };
             if cx.health.record(member.tag).heard_at.is_some_and(|at| now < at + MAX_PATIENCE) {
                 continue;
             }

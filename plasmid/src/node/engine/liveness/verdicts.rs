@@ -16,9 +16,6 @@ use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::membership::roster::RosterEntry;
 use crate::node::engine::times::{self, Deadline};
 
-/// Earlier releases count a member as failed when this many cards list it as `lost`.
-pub(super) const WITNESSES: usize = 2;
-
 /// An incarnation whose number is further than this from the failed one belongs to a new process.
 const MAX_ANSWERS: u64 = 1 << 16;
 
@@ -26,14 +23,10 @@ const MAX_ANSWERS: u64 = 1 << 16;
 pub(super) struct Verdict {
     at: Duration,
     pub(super) incarnation: Tag,
-    /// The number of the incarnation that has failed. Earlier releases have none.
+    /// The number of the incarnation that has failed. A host without a node has none.
     number: Option<u64>,
     /// The report on this node's card.
     pub(super) report: Option<Cause>,
-    /// Whether this node's card lists the member as `lost`.
-    pub(super) is_listed: bool,
-    /// The time from which the card may list the member as `lost`.
-    list_at: Duration,
     /// Whether any card reported the member, and so asked it to answer, at the last review.
     is_asked: bool,
     damping: Option<Damping>,
@@ -56,9 +49,9 @@ impl Verdicts {
         self.all.iter()
     }
 
-    /// The verdicts for which the card has a line, with the newest first.
-    pub(super) fn with_lines(&self) -> impl Iterator<Item = (&Tag, &Verdict)> {
-        let all = self.iter().filter(|(_, verdict)| verdict.report.is_some() || verdict.is_listed);
+    /// The verdicts for which the card has a report, with the newest first.
+    pub(super) fn with_reports(&self) -> impl Iterator<Item = (&Tag, &Verdict)> {
+        let all = self.iter().filter(|(_, verdict)| verdict.report.is_some());
         let mut all = Vec::from_iter(all);
         all.sort_by_key(|(_, verdict)| std::cmp::Reverse(verdict.at));
         all.into_iter()
@@ -77,7 +70,7 @@ impl Verdicts {
         let incarnation = member.incarnation;
         let number = member.card.liveness.incarnation;
         let verdict = Verdict { at: now, incarnation, number, report, ..Verdict::default() };
-        self.all.insert(member.tag, Verdict { list_at: now, is_asked: true, ..verdict });
+        self.all.insert(member.tag, Verdict { is_asked: true, ..verdict });
     }
 
     /// Makes a verdict concern a later incarnation of its member.
@@ -119,24 +112,16 @@ impl Verdicts {
             facts.losses.reconnects_until().is_some_and(|at| !deadline.is_due(at));
         let uses_network = has_remote_link || is_reconnecting;
         let vouched = chain.vouched();
-        let has_earlier = roster.up().any(RosterEntry::is_earlier_node);
-        let delay = times::URGENT_STAGGER.mul_f64(facts.stagger);
         self.all.retain(|tag, verdict| {
             let Some(member) = roster.get(*tag) else { return false };
             let is_covered = chain.covers(member);
             let patience = times::patience(member.timeout());
             let direct = proof(*tag, verdict.at.max(now.saturating_sub(patience)));
-            if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
+            if member.card.is_stopped || verdict.follow(member, direct.is_some()) {
                 return false;
             }
             verdict.expire_report(is_covered, vouched.contains(&member.incarnation), deadline);
-            if !has_earlier {
-                verdict.is_listed = false;
-            } else if !verdict.is_listed && reports.lost_lines(member) < WITNESSES {
-                verdict.is_listed = deadline.is_due(verdict.list_at + delay);
-            }
-            verdict.is_asked =
-                verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
+            verdict.is_asked = verdict.report.or(reports.about(member)).is_some();
             let indirect =
                 if member.is_sibling || !uses_network { latest_proof } else { remote_proof };
             let path = if is_covered && !verdict.is_asked { indirect.or(direct) } else { direct };
@@ -195,8 +180,8 @@ impl Verdict {
     }
 
     /// Updates the verdict from the member's card. Returns whether the member is back at once,
-    /// without `Damping`, because it is a new process or an earlier release.
-    fn follow(&mut self, member: &RosterEntry, is_heard: bool, now: Duration) -> bool {
+    /// without `Damping`, because it is a new process or a host without a node.
+    fn follow(&mut self, member: &RosterEntry, is_heard: bool) -> bool {
         let is_new =
             std::mem::replace(&mut self.incarnation, member.incarnation) != member.incarnation;
         let Some(number) = member.card.liveness.incarnation else {
@@ -204,8 +189,6 @@ impl Verdict {
         };
         if is_new {
             self.report = None;
-            self.is_listed = false;
-            self.list_at = now + times::REPORT;
         }
         let is_restarted = self.number.is_none_or(|old| number.wrapping_sub(old) > MAX_ANSWERS);
         // A card that nobody has asked for can be an old one, from the other side of a partition.

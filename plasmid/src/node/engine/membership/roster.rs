@@ -29,7 +29,7 @@ pub(crate) struct RosterEntry {
     pub(crate) is_sibling: bool,
     /// Whether another machine has called any node of its machine.
     pub(crate) is_open: bool,
-    /// Changes whenever the member answers a report. An earlier release answers with any update.
+    /// Changes whenever the member answers a report. A host without a node does so by any update.
     pub(crate) incarnation: Tag,
     pub(crate) card: Card,
     /// The addresses on the card, and then the same with the extra port that the member can give up
@@ -49,15 +49,9 @@ pub(crate) struct RosterEntry {
 }
 
 impl RosterEntry {
-    /// Whether the member watches others and answers reports. Earlier releases and hosts without a
-    /// node do not.
+    /// Whether the member watches others and answers reports. A host without a node does not.
     pub(crate) const fn takes_part(&self) -> bool {
         self.card.liveness.incarnation.is_some()
-    }
-
-    /// Whether the member is a node of an earlier release.
-    pub(crate) fn is_earlier_node(&self) -> bool {
-        !self.takes_part() && !self.text.is_empty() && !self.text.starts_with(b"gossiper ")
     }
 
     /// The incarnation before the current one. A member refutes a report of its loss by adding 1.
