@@ -6,8 +6,7 @@
 //! zone eu-west-1a                the option `zone`
 //! gateway                        the option `gateway`
 //! open                           a member on another machine has connected to the node
-//! memory                         the node can send changes through shared memory
-//! ring 2                         its buffer in shared memory has the format of this release
+//! ring 2                         the node can send changes through shared memory, in format 2
 //! data 90c1f3a27be6d584          all nodes that share a data directory have this number
 //! ```
 
@@ -32,8 +31,6 @@ pub struct Place {
     pub(crate) is_preferred: bool,
     pub(crate) is_open: bool,
     pub(crate) shares_memory: bool,
-    /// Whether the node shares memory only with nodes of its own, earlier release.
-    pub(crate) has_earlier_ring: bool,
     pub(crate) directory: Option<u64>,
 }
 
@@ -44,7 +41,7 @@ impl Place {
     }
 
     /// Twelve hexadecimal digits that are the same for all nodes of one machine. They can change
-    /// when it restarts. `None` for a node of an earlier release.
+    /// when it restarts. `None` for a host without a node.
     pub fn machine(&self) -> Option<String> {
         self.machine.map(|number| format!("{number:012x}"))
     }
@@ -73,11 +70,7 @@ impl Place {
             ["zone", name] if is_zone(name) => self.zone = Some(name.to_owned()),
             ["gateway"] => self.is_preferred = true,
             ["open"] => self.is_open = true,
-            ["memory"] => self.has_earlier_ring = true,
-            ["ring", "2"] => {
-                self.shares_memory = true;
-                self.has_earlier_ring = false;
-            }
+            ["ring", "2"] => self.shares_memory = true,
             ["data", digits] => self.directory = u64::from_str_radix(digits, 16).ok(),
             _ => {}
         }
@@ -96,9 +89,6 @@ impl Place {
         }
         if self.is_open {
             text.push_str("open\n");
-        }
-        if self.shares_memory || self.has_earlier_ring {
-            text.push_str("memory\n");
         }
         if self.shares_memory {
             text.push_str("ring 2\n");

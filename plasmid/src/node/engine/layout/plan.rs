@@ -247,8 +247,7 @@ fn rank(member: &RosterEntry) -> Rank {
     };
     let is_starting = !card.phase.is_settled();
     let is_ordinary = !card.place.is_preferred;
-    // Shared memory of an earlier format counts too: all releases must compute the same ranks.
-    let lacks_memory = !card.place.shares_memory && !card.place.has_earlier_ring;
+    let lacks_memory = !card.place.shares_memory;
     let is_impaired = card.is_impaired;
     Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }

@@ -23,12 +23,9 @@ impl Outsiders {
 
     /// Recomputes the outsiders. `own` is the ring of this node.
     pub(super) fn follow(&mut self, own: Mapped, layout: &Layout, cx: &Context) {
-        let is_inside = |it: &RosterEntry| match it.card.mapped {
-            _ if !matches!(own, Mapped::Ring(_)) => false,
-            _ if layout.routes().reads_ring(it.short) => true,
-            Some(mapped) => mapped == own,
-            // An earlier release names its ring only when connected. Otherwise assume it is inside.
-            None => it.card.place.shares_memory && layout.carrier(it.short).is_none(),
+        let is_inside = |it: &RosterEntry| {
+            matches!(own, Mapped::Ring(_))
+                && (layout.routes().reads_ring(it.short) || it.card.mapped == Some(own))
         };
         let since = |it: &RosterEntry| {
             let are_settled = cx.phase.is_settled() && it.card.phase.is_settled();
@@ -78,8 +75,6 @@ fn cause(own: &Card, other: &RosterEntry, layout: &Layout, cx: &Context) -> &'st
         "this node has `shared_memory` off, or `accept_unsealed` on"
     } else if other.card.mapped == Some(Mapped::Failed) {
         "a system call has failed in that node, whose own report names it"
-    } else if other.card.place.has_earlier_ring {
-        "that node runs an earlier release"
     } else if !other.card.place.shares_memory {
         "that node has `shared_memory` off, or `accept_unsealed` on"
     } else if !layout.allows_ring() {
