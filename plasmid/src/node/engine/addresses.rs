@@ -9,7 +9,7 @@
 mod named;
 pub(crate) mod own;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use crate::node::card::Card;
@@ -44,7 +44,7 @@ impl Addresses {
     /// A card with only the addresses and the ports.
     pub(super) fn card(&self) -> Card {
         let addresses = self.own.addresses();
-        let named_ports = self.named.certain().clone();
+        let named_ports = self.named.all().clone();
         Card { addresses, named_ports, borrowed_port: self.borrowed, ..Card::default() }
     }
 
@@ -53,17 +53,8 @@ impl Addresses {
         if self.port.is_none() {
             return;
         }
-        let own = self.own.addresses();
-        let is_here =
-            |at: &SocketAddr| at.ip().is_loopback() || own.iter().any(|it| it.ip() == at.ip());
-        for member in cx.roster.members() {
-            // The first releases do not name their machine, so recognize them by their addresses.
-            let card = &member.card;
-            if member.is_sibling
-                || card.place.machine.is_none() && card.addresses.iter().any(is_here)
-            {
-                self.named.learn(card, member.is_up(), cx.now);
-            }
+        for member in cx.roster.members().iter().filter(|it| it.is_sibling) {
+            self.named.learn(&member.card);
         }
     }
 
@@ -123,7 +114,7 @@ impl Addresses {
             let lower = FIRST_PORT..lowest;
             let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());
             if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
-                let unnamed = lower.filter(|port| !self.named.has(*port, cx.now));
+                let unnamed = lower.filter(|port| !self.named.all().contains(port));
                 cx.ask(Command::Act(Action::Borrow(unnamed.collect())));
             }
         }

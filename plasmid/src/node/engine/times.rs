@@ -186,9 +186,6 @@ pub(super) const MAX_BREAK: Duration = scale(TICK, 120, 1);
 /// An id conflict that lasts this long is not about to be resolved by the other process.
 pub(super) const STUCK_CONFLICT: Duration = scale(TICK, 3, 1);
 
-/// A service that is restarted listens again within this time.
-pub(super) const RESTART: Duration = scale(TICK, 30, 1);
-
 // The ring: the shared memory through which the nodes of one machine exchange changes.
 
 /// A machine's oldest node gets this long to create the ring. Joining later, it would miss writes.
