@@ -48,7 +48,6 @@ mod member;
 mod members;
 mod outlet;
 mod own_card;
-mod pages;
 mod partners;
 mod pulls;
 mod pushes;
@@ -77,7 +76,7 @@ use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
 use crate::gossiper::catch_up::{Channels, Path};
 use crate::gossiper::clock::{CallClock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
-use crate::gossiper::confirmation::{Confirmations, Next, farewell_ticket};
+use crate::gossiper::confirmation::{Confirmations, farewell_ticket};
 use crate::gossiper::detector::Detector;
 use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
@@ -528,14 +527,8 @@ impl Gossiper {
         if arrival.call.as_ref()?.purpose != Purpose::Confirm {
             return None;
         }
-        match self.confirmations.on_answer(host, &arrival.message, !answer.lacks.is_empty()) {
-            Next::Nothing => {}
-            Next::Round => {
-                self.call(self.members.callee(arrival.message.sender.short)?, Purpose::Confirm);
-            }
-            Next::Channel(claim) => return Some(Goal::Confirm(claim)),
-        }
-        None
+        let has_dead_values = !answer.lacks.is_empty();
+        self.confirmations.on_answer(host, &arrival.message, has_dead_values).map(Goal::Confirm)
     }
 
     /// Records that `peer` has answered a call, which proves its life and its address.

@@ -71,13 +71,12 @@ impl Caller<'_> {
         }
     }
 
-    /// Builds a page of a request to confirm, a Syn, or a ping.
+    /// Builds a Syn or a ping.
     fn datagram(&mut self, host: &mut Host, attempt: &Attempt, terms: &Terms) -> Vec<u8> {
         if attempt.purpose == Purpose::Confirm
             && let Some(member) = attempt.callee.member
-            && let Some(page) = self.confirmations.prepare(member, host.view(), terms.budget)
         {
-            return compose::page(&mut host.data, terms, page);
+            self.confirmations.prepare(member, host.view());
         }
         let is_hopeless = attempt.purpose == Purpose::Check
             && attempt.callee.member.is_some_and(|it| self.members.is_left_to_others(it));

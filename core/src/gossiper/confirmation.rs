@@ -2,18 +2,17 @@
 //! number for that moment.
 //!
 //! The request is an ordinary round, which usually shows that the member lacks nothing. Otherwise
-//! [a channel](super::transfer) takes over, or [`pages`](super::pages) if the member has none.
+//! [a channel](super::transfer) takes over.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use crate::gossiper::pages::Pages;
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::state::view::View;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Message, Writer};
+use crate::wire::message::Message;
 use crate::wire::short::{ShortId, keyed_hash};
 
 /// Tickets with this bit ask a member to confirm the final state of a host that has left.
@@ -48,20 +47,10 @@ impl Claim {
     }
 }
 
-/// What follows the answer to a request.
-pub(super) enum Next {
-    Nothing,
-    Round,
-    Channel(Claim),
-}
-
 #[derive(Debug)]
 struct ConfirmationRequest {
     ticket: u64,
     claim: Option<Claim>,
-    /// The nonce of the process that has answered so far.
-    process: Option<u64>,
-    pages: Pages,
 }
 
 #[derive(Debug, Default)]
@@ -93,56 +82,49 @@ impl Confirmations {
 
     /// Records a request to a member. One that is already open goes on with its old ticket.
     pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
-        let request =
-            ConfirmationRequest { ticket, claim: None, process: None, pages: Pages::new() };
-        self.requests.entry(member).or_insert(request);
+        self.requests.entry(member).or_insert(ConfirmationRequest { ticket, claim: None });
     }
 
     pub(super) fn retain(&mut self, is_open: impl Fn(ShortId) -> bool) {
         self.requests.retain(|member, _| is_open(*member));
     }
 
-    /// Prepares to call a member. Returns a page, if it gets one in place of an ordinary round.
-    pub(super) fn prepare(&mut self, member: ShortId, view: &View, len: usize) -> Option<Writer> {
-        let request = self.requests.get_mut(&member)?;
-        request.claim.get_or_insert(Claim::new(request.ticket, view));
-        request.pages.next_page(view, len)
+    /// Fixes what a member is asked to confirm, before the first call to it.
+    pub(super) fn prepare(&mut self, member: ShortId, view: &View) {
+        if let Some(request) = self.requests.get_mut(&member) {
+            request.claim.get_or_insert(Claim::new(request.ticket, view));
+        }
     }
 
     /// Handles the answer to a request. With `has_dead_values`, the member holds values that this
-    /// host knows to be deleted.
+    /// host knows to be deleted. Returns the claim if a channel must take over.
     pub(super) fn on_answer(
         &mut self,
         host: &Host,
         answer: &Message<'_>,
         has_dead_values: bool,
-    ) -> Next {
+    ) -> Option<Claim> {
         let peer = answer.sender;
-        let Some(mut request) = self.requests.remove(&peer.short) else { return Next::Nothing };
+        let request = self.requests.remove(&peer.short)?;
         // A member that does not say how much it lacks is leaving or overloaded.
         let Some(CallSection::Answer { lacks: Some(lacks), .. }) = Extensions::call(answer) else {
-            return Next::Nothing;
+            return None;
         };
-        // A member that has restarted may have lost what it had confirmed. And only a later request
-        // shows whether a member has got the objections to its dead values.
-        if *request.process.get_or_insert(peer.nonce) != peer.nonce || has_dead_values {
-            return Next::Nothing;
+        // Only a later request shows whether a member has got the objections to its dead values.
+        if has_dead_values {
+            return None;
         }
         let claim = request.claim.unwrap_or(Claim::new(request.ticket, host.view()));
         if !host.is_accepted_in(claim.generation) {
-            return Next::Nothing;
+            return None;
         }
-        if lacks > 0 && Extensions::accepts_channels(answer) {
-            return Next::Channel(claim);
-        }
-        if !request.pages.on_answer(host.view(), answer, lacks.into()) {
-            self.requests.insert(peer.short, request);
-            return Next::Round;
+        if lacks > 0 {
+            return Some(claim);
         }
         let id = peer.id.into();
         let ticket = claim.ticket;
         self.add(host, Confirmation { id, generation: peer.generation, ticket, refuses: None });
-        Next::Nothing
+        None
     }
 
     pub(super) fn add(&mut self, host: &Host, confirmation: Confirmation) {
