@@ -371,10 +371,6 @@ impl Gossiper {
             return Ok(());
         }
         let mut message = terms.decode(&opened)?;
-        // Such a message was meant for an earlier process at this address.
-        if Extensions::is_for_part(&message) {
-            return Ok(());
-        }
         steps::spare_closed_host(host, &mut message);
         let call = self.calls.on_answer(&message, bytes.len(), source, self.now);
         let is_sealed = terms.is_sealed;

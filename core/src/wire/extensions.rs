@@ -162,11 +162,6 @@ impl Extensions<'_> {
         Ages::read(body(message, tag::AGES)?).ok()
     }
 
-    /// Whether a gossiper of 0.1.4 compares only a part of its state in this message.
-    pub(crate) fn is_for_part(message: &Message<'_>) -> bool {
-        body(message, tag::PART).is_some_and(|body| !body.is_empty())
-    }
-
     pub(crate) fn stage(message: &Message<'_>) -> StartStage {
         body(message, tag::STAGE).map_or(StartStage::Ready, StartStage::read)
     }

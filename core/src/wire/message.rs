@@ -51,7 +51,6 @@ pub(super) mod tag {
     pub(crate) const SWEPT: u64 = 52;
     pub(crate) const CALL: u64 = 54;
     pub(crate) const AGES: u64 = 56;
-    pub(crate) const PART: u64 = 58;
     pub(crate) const STAGE: u64 = 60;
     pub(crate) const FAILED: u64 = 62;
     pub(crate) const CHANNELS: u64 = 64;
