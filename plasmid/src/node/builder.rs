@@ -154,8 +154,8 @@ impl NodeBuilder {
         NodeBuilder { purpose: Purpose::Visit, ..self }
     }
 
-    /// Makes the node a [visitor](NodeBuilder::visitor) that can use [`Host::begin_wait_stored`]
-    /// with members of earlier releases too. Those members send it changes only when it asks.
+    /// Makes the node a [visitor](NodeBuilder::visitor) that writes, and then has its writes
+    /// confirmed with [`Host::begin_wait_stored`].
     #[doc(hidden)]
     pub fn courier(self) -> Self {
         NodeBuilder { purpose: Purpose::Delivery, ..self }

@@ -194,7 +194,7 @@ impl Engine {
         status.problems.data_dir = setup.data_problems;
         let scan = (setup.local_ports, if is_member { port.unwrap_or(u16::MAX) } else { 0 });
         Ok(Engine {
-            links: Links::new(host.clone(), setup.max_inbound, is_courier),
+            links: Links::new(host.clone(), setup.max_inbound),
             health: Health::new(rng.fork()),
             discovery: Discovery::new(setup.seeds, scan, setup.former, rng.fork()),
             addresses,

@@ -109,9 +109,6 @@ pub(super) struct Links {
     events: VecDeque<LinkEvent>,
     actions: VecDeque<Action>,
     max_inbound: usize,
-    /// Whether to refuse pushes from an earlier release, which then confirms a round only when it
-    /// has stored it.
-    needs_receipts: bool,
     last_id: LinkId,
     next_at: Duration,
     stats: Stats,
@@ -119,7 +116,7 @@ pub(super) struct Links {
 }
 
 impl Links {
-    pub(super) fn new(host: Host, max_inbound: usize, needs_receipts: bool) -> Self {
+    pub(super) fn new(host: Host, max_inbound: usize) -> Self {
         Links {
             host,
             all: BTreeMap::new(),
@@ -129,7 +126,6 @@ impl Links {
             events: VecDeque::new(),
             actions: VecDeque::new(),
             max_inbound,
-            needs_receipts,
             last_id: 0,
             next_at: Duration::MAX,
             stats: Stats::default(),
@@ -261,7 +257,7 @@ impl Links {
 
     fn add(&mut self, mut link: Link) {
         if let Some(pusher) = link.endpoint.pusher_mut() {
-            pusher.offer_receipts(self.needs_receipts);
+            pusher.offer_receipts(false);
         }
         self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
         self.all.insert(link.id, link);

@@ -90,8 +90,8 @@ impl ReceiptService {
         self.held.remove(&link);
     }
 
-    /// Delays the next answer to a visitor that confirms its writes by rounds, as `doctor` and the
-    /// commands of earlier releases do. If storing fails, the connection times out.
+    /// Delays the next answer to a visitor that confirms its writes by rounds, as `doctor` does.
+    /// If storing fails, the connection times out.
     pub(super) fn on_round_message(&mut self, link: &Link, cx: &mut Context) {
         if cx.storage.has_disk() && link.is_for_confirmation() {
             self.held.insert(link.id, cx.storage.next_request());
@@ -101,7 +101,7 @@ impl ReceiptService {
 
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
         self.asking.entry(link.id).and_modify(Asking::on_round_completed);
-        // An earlier release sends no receipts, but stores before it ends such a visitor's round.
+        // A host without a node sends no receipts, so its rounds are all that it can confirm.
         if self.is_courier
             && !link.has_controls()
             && let Some(peer) = link.member()
