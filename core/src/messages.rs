@@ -47,7 +47,7 @@ use crate::visitors;
 use crate::wire::ages::Ages;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
 /// A host that needs messages which a peer omits waits this long for another peer.
@@ -344,9 +344,6 @@ impl Messages {
     #[inline]
     pub(crate) fn close(&mut self, view: &mut View, message: &Message<'_>, number: u64) {
         let peer = message.sender;
-        if message.kind != Kind::Ack && view.copies.senders.others.contains_key(&peer.short) {
-            view.copies.senders.entry(peer.short).tells_ages = Extensions::has_ages(message);
-        }
         let is_new = || Extensions::ages(message).is_some_and(|ages| ages.uptime_ms.is_some());
         let is_member = !visitors::has_prefix(peer.id) && peer.short != view.own_short();
         if is_member && self.contact.on_message(view, peer.short, is_new, self.kept_ms()) {

@@ -19,7 +19,6 @@ use crate::maps::evidence::SILENCE_MS;
 use crate::maps::own::{OwnSink, OwnWriter};
 use crate::maps::sent::SentVersions;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION, MAX_ID_BYTES};
-use crate::wire::extensions::Extensions;
 use crate::wire::lines::Acked;
 use crate::wire::message::Message;
 use crate::wire::short::short_id;
@@ -392,11 +391,8 @@ fn has_bad_copy(writer: &OwnWriter<'_, impl OwnSink>, message: &Message<'_>) -> 
     let waits_for_compaction =
         catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
     let waits = copy.horizon > own.max_version || waits_for_compaction;
-    // Earlier releases send no section `ages`. Their checksums include the keys that carry the
-    // program's messages, so they differ from this host's once it has sent such a message.
-    let is_comparable = writer.copies.senders.own.is_none() || Extensions::has_ages(message);
     // After this host has left, correct copies can differ: each peer keeps a different part.
-    own.status == Status::Present && (waits || is_comparable && has_wrong_checksum(writer, copy))
+    own.status == Status::Present && (waits || has_wrong_checksum(writer, copy))
 }
 
 /// Returns whether the checksum of a peer's copy differs from that of this host's map at the

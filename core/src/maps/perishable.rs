@@ -35,13 +35,6 @@ pub(crate) fn are_awaited(copies: &Copies, short: ShortId) -> bool {
     copies.message_sender(short).is_some_and(|sender| sender.is_needed)
 }
 
-/// Whether the owner of a map counts perishable updates in its checksum, as earlier releases do.
-/// This host never counts them, so the two checksums cannot be compared.
-pub(crate) fn are_in_checksum(copies: &Copies, short: ShortId) -> bool {
-    copies.message_sender(short).is_some_and(|sender| !sender.tells_ages)
-        && copies.at(short).is_some_and(|copy| copy.has_marker(&copies.hasher))
-}
-
 /// The perishable updates that a peer does not need.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cutoff {
@@ -104,10 +97,6 @@ impl Label {
     ) -> Option<impl Iterator<Item = Entry<'a>>> {
         let line = &mut *self.0;
         let origin = copies.message_sender(line.short)?.origin;
-        // This sender runs an earlier release, which would take an incomplete copy for corrupt.
-        if origin == line.short {
-            return None;
-        }
         let highest = if line.short == copies.own_short() { cutoff.own_version } else { u64::MAX };
         let age_us = cutoff.age_us + 1000 * line.clock.lag_ms;
         let mut last = None;

@@ -102,8 +102,6 @@ pub(crate) struct MessageSender {
     pub(crate) stamped: u64,
     /// The newest message that this host's copy lacks.
     pub(crate) omitted: Option<OmittedMessages>,
-    /// Whether the sender's gossip reports the ages of messages. Earlier releases do not.
-    pub(crate) tells_ages: bool,
     /// Whether the copy may have entries that carry messages.
     pub(crate) has_messages: bool,
     /// Whether all members have confirmed its last message.

@@ -32,8 +32,7 @@ pub(super) fn reported(view: &View, ages: &Ages, short: ShortId) -> Option<AgeRe
 /// Extrapolates the clock that a sender has reported earlier, for updates that come without one.
 pub(super) fn known(view: &View, short: ShortId) -> Option<ArrivalClocks> {
     let sender = view.copies.message_sender(short)?;
-    // `origin == short` marks a sender that runs an earlier release, which reports no clock.
-    if sender.stamped == 0 || sender.origin == short {
+    if sender.stamped == 0 {
         return None;
     }
     let now = view.moment();
@@ -48,8 +47,8 @@ fn arrival(view: &View, now: Moment, mut clock: Reading, acquaintance_ms: u64) -
     ArrivalClocks { now, clock, acquaintance_ms }
 }
 
-/// Estimates the clock of a sender whose messages come from a file or an earlier release, which
-/// tell no ages. The newest message counts as just sent. With `may_be_old`, the wall clock decides.
+/// Estimates the clock of a sender whose messages come without ages, as from a file. The newest
+/// message counts as just sent. With `may_be_old`, the wall clock decides.
 pub(super) fn guess(
     view: &View,
     copy: &Replica,

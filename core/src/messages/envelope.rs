@@ -52,7 +52,7 @@ pub(super) struct Header {
 }
 
 impl Header {
-    /// Returns the header of a map. An earlier release writes none, so its id is the origin.
+    /// Returns the header of a map. One from a file of 0.1.2 has none, so its id is the origin.
     pub(super) fn of(copy: &Replica, short: ShortId, hasher: &KeyHasher) -> Self {
         let written = copy.log.get(&HEADER, hasher).and_then(|it| Header::read(it.value?));
         written.unwrap_or(Header { origin: short, kept_ms: KEPT_MS })
@@ -65,7 +65,7 @@ impl Header {
         Some(Header { origin, kept_ms })
     }
 
-    /// Encodes the header. An earlier release takes it for a malformed envelope, and ignores it.
+    /// Encodes the header.
     pub(super) fn text(self) -> String {
         format!("{:016x} {}", self.origin, self.kept_ms)
     }

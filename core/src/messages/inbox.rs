@@ -101,7 +101,7 @@ impl Inbox {
                 continue;
             }
             let judge = |start: &ReaderStart| start.judge(stamp, &arrival);
-            if content.is_none() || position.has_gap_to(stamp, origin == short) {
+            if content.is_none() || position.has_gap_to(stamp) {
                 self.queues.add_gap(&copy.id, judge);
             }
             if let Some(content) = content
@@ -150,7 +150,7 @@ impl Inbox {
     }
 
     /// Gives readers a gap if a sender has left, and the updates before its `Leave` are missing. A
-    /// file and an earlier release pass on only the `Leave`.
+    /// file passes on only the `Leave`.
     pub(super) fn check_leave(&mut self, view: &View, copy: &Replica, before: u64) {
         // Right before its `Leave`, a sender writes the *marker*, a key that names its last
         // message. So a message can be lost only if the copy advanced by more than those two.
@@ -319,8 +319,8 @@ impl Inbox {
             let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.header.kept_ms);
             let sender = *view.copies.senders.entry(*short);
             view.copies.senders.entry(*short).is_needed = false;
-            // A peer can learn that the sender has left without getting its messages, from a file
-            // or an earlier release. So name the last message, and that peer's readers get a gap.
+            // A peer can learn that the sender has left without getting its messages, from a file.
+            // So name the last message, and that peer's readers get a gap.
             if sender.is_needed
                 && let Some(copy) = view.copies.at(*short)
                 && copy.status == Status::Left

@@ -25,11 +25,10 @@ impl SenderPosition {
     }
 
     /// Whether messages are missing between the position and the later message `stamp`. In a new
-    /// generation of the sender's map, numbers are expected from 1 in two cases: the sender runs an
-    /// earlier release (`counts_anew`), or its number went back because it restored a snapshot.
-    pub(super) fn has_gap_to(&self, stamp: MessageStamp, counts_anew: bool) -> bool {
-        let is_anew = (counts_anew || stamp.number <= self.last.number)
-            && self.last.generation < stamp.generation;
+    /// generation of the sender's map, numbers are expected from 1 if they have gone back. The
+    /// sender has then restored a snapshot.
+    pub(super) fn has_gap_to(&self, stamp: MessageStamp) -> bool {
+        let is_anew = stamp.number <= self.last.number && self.last.generation < stamp.generation;
         stamp.number - 1 > if is_anew { 0 } else { self.last.number }
     }
 }

@@ -72,8 +72,8 @@ impl Facts {
             random::shuffle(&mut Rng::with_seed(seed), &mut gone);
             ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
         }
-        // If either host has sent messages, add even an empty section. It tells the peer that this
-        // host, unlike earlier releases, leaves messages out of the checksums of maps.
+        // If either host has sent messages, add even an empty section. Without it, a peer of
+        // 0.1.5 does not compare the checksums of the sender's map.
         let is_for_sender = view.copies.senders.own.is_some()
             || peer.is_some_and(|peer| view.copies.message_sender(peer).is_some());
         (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())

@@ -118,8 +118,7 @@ pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
     let is_free = copy.status == Status::Left && !perishable::are_awaited(&view.copies, peer);
     let horizon = if is_free { MAX_VERSION } else { copy.horizon };
     let horizon = if has_space { horizon.max(version) } else { version };
-    let checksum =
-        if perishable::are_in_checksum(&view.copies, peer) { 0 } else { copy.checksum() };
+    let checksum = copy.checksum();
     out.acked(Acked { generation: copy.generation, version, checksum, horizon });
 }
 

@@ -154,10 +154,6 @@ impl Extensions<'_> {
         CallSection::read(body(message, tag::CALL)?)
     }
 
-    pub(crate) fn has_ages(message: &Message<'_>) -> bool {
-        body(message, tag::AGES).is_some()
-    }
-
     pub(crate) fn ages(message: &Message<'_>) -> Option<Ages> {
         Ages::read(body(message, tag::AGES)?).ok()
     }
