@@ -346,7 +346,6 @@ impl Totals {
         let reach = if name.is_some() { Reach::Name } else { Reach::Prefix };
         let mut clear = Clear { reach, before: 0, keep_ms: 0 };
         let mut ended = None;
-        let mut old = Vec::new();
         for record in self.records(&whole, reach) {
             // The clear takes its time from the records that it ends, because clocks can differ.
             let (before, keep_ms) = match record.fact {
@@ -357,9 +356,6 @@ impl Totals {
             clear.before = clear.before.max(before);
             clear.keep_ms = clear.keep_ms.max(keep_ms);
             ended = ended.max(Some(record));
-            if let Some(cleared) = legacy::cleared(record) {
-                old.push(cleared);
-            }
         }
         let Some(ended) = ended.map(|it| it.id) else { return Ok(()) };
         Limit::Version.check(clear.before, 0, MAX_VERSION)?;
@@ -377,8 +373,6 @@ impl Totals {
             result => result,
         }?;
         self.last_write = data.state.shared_map.writes.last();
-        old.sort();
-        self.old_keys.write(data, old);
         Ok(())
     }
 

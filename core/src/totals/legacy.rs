@@ -1,14 +1,13 @@
-//! The legacy (first) format of totals (expiring counters), which release 0.1.2 writes. A *share*
+//! Reads the legacy format of totals (expiring counters), which files of 0.1.2 have. A *share*
 //! is one writer's part of a total, and a *clear* resets a total. In this format, a share is a key
 //! in its writer's own map, until a host moves it into a shared key, a *pack*.
 
 use alloc::collections::BTreeSet;
-use alloc::format;
 use alloc::vec::Vec;
 
 use crate::data::Data;
-use crate::totals::record::{Clear, Fact, Name, Reach, TotalRecord};
-use crate::totals::share::{Adds, Base, Share, Window};
+use crate::totals::record::{Clear, Fact, Name, Reach};
+use crate::totals::share::{Base, Share, Window};
 use crate::totals::text::{self, Words};
 use crate::wire::entry::Op;
 
@@ -49,16 +48,6 @@ fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
     Some((Name { whole, prefix_len }, fact))
 }
 
-/// Returns the key and the value that clear a share of this format.
-pub(super) fn cleared(record: &TotalRecord) -> Option<(Vec<u8>, Vec<u8>)> {
-    let Share { slot, window, own: Adds { count, amount }, keep_ms, .. } =
-        record.share().filter(|share| share.turn == 0)?;
-    let len = record.prefix_len;
-    let start_ms = window.start_ms;
-    let value = format!("\"share {len} {start_ms} {count} {amount} {keep_ms} {keep_ms}\"");
-    Some((text::key(&record.whole, *slot), value.into()))
-}
-
 /// The keys of this format in the host's own map, each with the time at which to delete it.
 #[derive(Debug, Default)]
 pub(super) struct OwnKeys(BTreeSet<(u64, Vec<u8>)>);
@@ -69,19 +58,6 @@ impl OwnKeys {
         let ops = data.own().log.after(0).flat_map(|entry| entry.ops());
         let shares = ops.filter(|op| read_op(*op).is_some());
         self.0.extend(shares.map(|it| (data.state.env.elapsed_ms + KEPT_MS, it.key.into())));
-    }
-
-    /// Writes [`cleared`] shares while the own map is below half of its key limit. Legacy hosts
-    /// cannot read newer clears, and would otherwise go on adding to these shares.
-    pub(super) fn write(&mut self, data: &mut Data, shares: Vec<(Vec<u8>, Vec<u8>)>) {
-        for (key, value) in shares {
-            if (data.own().log.keys() as u64)
-                < data.state.env.config.limits.keys_per_participant / 2
-                && data.writer().write(&[Op { key: &key, value: Some(&value) }]).is_ok()
-            {
-                self.0.insert((data.state.env.elapsed_ms + KEPT_MS, key));
-            }
-        }
     }
 
     pub(super) fn delete_due(&mut self, data: &mut Data) {

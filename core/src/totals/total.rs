@@ -29,8 +29,8 @@ pub(super) struct WindowSum {
     pub(super) keep_ms: u64,
     amount: i128,
     lines: usize,
-    /// Whether an old release writes in this window. It cannot see the windows of newer releases
-    /// and goes on adding after they end, so this window does not end with them.
+    /// Whether this window has shares of [the legacy format](super::legacy). Their writers saw no
+    /// windows of the other format, so this window does not end with those.
     is_legacy: bool,
 }
 
