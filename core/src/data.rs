@@ -173,7 +173,7 @@ impl SharedSink for Sinks {
             queue.push(|out| {
                 put_copy(out, Held::Key(*new));
                 // If needed, record that the old value was replaced.
-                put_spans(out, map, map.stored_succession(short, new));
+                put_spans(out, map.stored_succession(short, new));
             });
         }
     }

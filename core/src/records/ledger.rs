@@ -1,9 +1,9 @@
 //! Stores the *ledger*: the version ranges, or *spans*, by which a host recognizes replaced values
-//! of shared keys. It has the form of a shared key, so that earlier releases can read the file.
+//! of shared keys.
 //!
-//! A special number in the field `generation` marks a record of the ledger. Earlier releases ignore
-//! that field, and take the record for a key that has expired in 1970. The record's value is
-//! `<forgotten (Version)> <Span>*`, where `forgotten` is the highest version of a forgotten key.
+//! Its record has the form of a shared key, with a special number in the field `generation`. The
+//! value is `<forgotten (Version)> <Span>*`, where `forgotten` is the highest version of a
+//! forgotten key. In files up to 0.1.5, a record without a value follows, which means nothing.
 
 use alloc::vec::Vec;
 
@@ -11,7 +11,6 @@ use crate::records::stored::{LEDGER, put_key};
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
 use crate::shared::view::SharedRef;
-use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, Stamp};
@@ -66,27 +65,11 @@ impl SharedRef<'_> {
         let mut value = Vec::new();
         varint::put(&mut value, self.view.ledger().forgotten);
         spans.for_each(|span| span.put(&mut value));
-        self.ledger_record(1, Some(&value))
-    }
-
-    /// Returns a delete to follow [`stored_ledger`](Self::stored_ledger). An earlier release then
-    /// keeps and gossips a few bytes instead of the spans.
-    pub(crate) fn ledger_end(&self) -> Vec<u8> {
-        self.ledger_record(2, None)
-    }
-
-    fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Vec<u8> {
         let mut bytes = Vec::new();
-        let stamp = Stamp { lowest: version, bits: 0 };
-        // Pick an unused key, because a snapshot must not have a key twice. `KEY` can be in use if
-        // an earlier release has gossiped such a record as an ordinary key.
-        let mut key = KEY.to_vec();
-        while key.len() < MAX_ID_BYTES && self.key(&key).is_some() {
-            key.push(b'+');
-        }
-        SharedValue { writer: b"-", end_ms: 1, value }.put(&mut bytes, &key, stamp);
+        let stamp = Stamp { lowest: 1, bits: 0 };
+        SharedValue { writer: b"-", end_ms: 1, value: Some(&value) }.put(&mut bytes, KEY, stamp);
         let mut out = Vec::new();
-        put_key(&mut out, &SharedKey::new(&key, &bytes), LEDGER);
+        put_key(&mut out, &SharedKey::new(KEY, &bytes), LEDGER);
         out
     }
 }

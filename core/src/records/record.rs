@@ -30,7 +30,6 @@ use crate::ground::membership::Status;
 use crate::maps::change::OwnChange;
 use crate::maps::expiry::Expiry;
 use crate::records::ledger::LedgerMark;
-use crate::shared::view::SharedRef;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_GENERATION;
@@ -190,16 +189,14 @@ pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
 /// Appends the records of the *ledger*, which lists the replaced values of shared keys. With
 /// `mark`, appends only the changes since then.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
-    put_spans(out, view.shared(), view.shared().stored_ledger(mark));
+    put_spans(out, view.shared().stored_ledger(mark));
 }
 
-/// Appends the records for a part of the ledger, if there is one.
-pub(crate) fn put_spans(out: &mut Vec<u8>, map: SharedRef<'_>, part: Option<Vec<u8>>) {
+/// Appends the record for a part of the ledger, if there is one.
+pub(crate) fn put_spans(out: &mut Vec<u8>, part: Option<Vec<u8>>) {
     if let Some(ledger) = part {
-        for copy in [ledger, map.ledger_end()] {
-            Record::Copy.put(out);
-            out.extend(copy);
-        }
+        Record::Copy.put(out);
+        out.extend(ledger);
     }
 }
 

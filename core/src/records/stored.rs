@@ -26,7 +26,7 @@ use crate::wire::varint;
 const SHARED: u8 = 3;
 
 /// The stored generation of a shared key whose value is hidden, because the cluster has deleted or
-/// replaced it. Earlier releases ignore this number.
+/// replaced it.
 const SET_ASIDE: u64 = 1;
 
 /// The stored generation of a record of [the ledger](super::ledger).
