@@ -52,8 +52,6 @@ pub(crate) struct Store {
     copies_saved_at: Option<Duration>,
     /// The number of bytes by which the last checkpoint was longer than expected.
     surplus: u64,
-    /// The host's generation after the last commit.
-    generation: u64,
     nonce: u64,
     durability: Durability,
     /// The id of the process that opened the file.
@@ -102,7 +100,6 @@ impl Store {
             copies: StoredCopies::new(&checkpoint),
             copies_saved_at: None,
             surplus: file.len().saturating_sub(Checkpoint::expected_len(&host) as u64),
-            generation: host.generation(),
             file: Ok(file),
             shortage: None,
             postponed: None,
@@ -260,16 +257,11 @@ impl Store {
     }
 
     /// Replaces the file with a new checkpoint if it exceeds `factor` times its size limit.
-    /// It also does so if a corrected clock has lowered the host's generation, because earlier
-    /// releases take the record of such a change for damage.
     fn rewrite_if_too_long(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
-        let (expected, generation) =
-            host.read(|it| (Checkpoint::expected_len(it), it.view().generation()))?;
-        let expected = expected as u64 + self.surplus;
-        let has_fallen = generation < std::mem::replace(&mut self.generation, generation);
+        let expected = host.read(Checkpoint::expected_len)? as u64 + self.surplus;
         let len = self.file()?.len();
         let is_postponed = self.postponed.as_ref().is_some_and(|one| len < one.until_len);
-        if is_postponed || !has_fallen && len <= factor * (expected + expected / 2 + SLACK) {
+        if is_postponed || len <= factor * (expected + expected / 2 + SLACK) {
             return Ok(());
         }
         match self.replace(host) {
