@@ -6,8 +6,7 @@
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
-/// The maximum number of kept messages. Earlier releases count their keys towards the limit of keys
-/// per participant, which is 131,072 by default.
+/// The maximum number of kept messages.
 const MAX_MESSAGES: usize = 110_000;
 
 /// A message in the host's own map.

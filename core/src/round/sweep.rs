@@ -176,7 +176,7 @@ impl Sweep {
     /// Ends the sweep, after an answer that shows no further differences.
     fn end(&mut self, peer: ShortId) {
         match mem::take(&mut self.phase) {
-            // A peer of an earlier release does not say where to go on, so pick a random start.
+            // This answer does not say where to go on, so pick a random start.
             Phase::Digest(_) => self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1),
             Phase::Sketch if self.peer == peer => self.wasted = 0,
             _ => self.wasted = self.wasted.saturating_sub(1),

@@ -133,7 +133,7 @@ impl<'a> SharedKey<'a> {
     }
 
     /// The size that counts towards the limits. It includes the overhead of a participant's copy,
-    /// because all releases must agree on what fits.
+    /// because 0.1.5 counts that, and all hosts must agree on what fits.
     pub(crate) fn cost(&self, write: Option<&SharedValue<'_>>) -> Cost {
         let stored = COPY_LEN + self.key.len() + self.bytes.len();
         // Deleted shared keys do not count towards `state_bytes`. A full host must still accept

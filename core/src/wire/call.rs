@@ -37,7 +37,7 @@ impl CallSection {
         let token = body.u64().ok()?;
         Some(match role {
             0 => {
-                // Earlier releases allow several datagrams here, but accept one.
+                // This number means nothing, but 0.1.5 ignores a call without it.
                 body.varint().ok()?;
                 CallSection::Ask { token }
             }
@@ -73,7 +73,7 @@ impl CallSection {
 /// How far a gossiper has got since its start. A message without the section says `Ready`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum StartStage {
-    /// It waits for its seeds. Earlier releases also say this in place of `Loading`.
+    /// It waits for its seeds.
     Starting,
     /// It waits for the state of a ready peer.
     Loading,

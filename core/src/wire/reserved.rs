@@ -7,7 +7,7 @@ use crate::wire::ages::MessageStamp;
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reader::Reader;
 
-/// A reserved key. It is text, because earlier releases show it to their programs.
+/// A reserved key.
 pub(crate) type Key = [u8; 12];
 
 pub(crate) const PREFIX: [u8; 8] = *b"\0plasmid";

@@ -8,7 +8,7 @@
 //! also 7527                      and on this port of these addresses, while no other node wants it
 //! named 7527 7530                nodes of its machine have named these default ports in `listen`
 //! mapped 5f0c2a91                the shared memory that the node uses: see `Mapped`
-//! push                           the node accepts unrequested changes (pushes), and relays them
+//! push                           the card is that of a node, which accepts and relays pushes
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
 //! impaired                       it has lately stalled or refused an update, and relays last
@@ -48,7 +48,7 @@ pub(crate) enum Phase {
     Searched,
     /// The node has the state of its machine, but has no seeds that could lead to more.
     Unseeded,
-    /// The node has the cluster's state. Nodes of the second release count as ready.
+    /// The node has the cluster's state.
     #[default]
     Ready,
 }
@@ -78,10 +78,10 @@ pub(crate) struct Card {
     pub(crate) borrowed_port: Option<u16>,
     /// The ports that nodes of this machine have set in `listen`. No other node may borrow them.
     pub(crate) named_ports: BTreeSet<u16>,
-    /// The node's shared memory. `None` for an earlier release, which omits `named_ports` too.
+    /// The node's shared memory. `None` on the card of a host without a node.
     pub(crate) mapped: Option<Mapped>,
-    /// Whether the node accepts pushes. Nodes of the second release do not.
-    pub(crate) accepts_pushes: bool,
+    /// Whether the card is that of a node, which the line `push` says. Gossipers have cards too.
+    pub(crate) is_of_node: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
     pub(crate) place: Place,
@@ -112,7 +112,7 @@ impl Card {
                 }
                 ["mapped", word] => card.mapped = Mapped::parse(word),
                 ["founder", generation] => card.founder = generation.parse().ok(),
-                ["push"] => card.accepts_pushes = true,
+                ["push"] => card.is_of_node = true,
                 ["stopped"] => card.is_stopped = true,
                 ["limit", name, value] => {
                     card.limits.extend(value.parse().map(|value| (name.to_owned(), value)));
@@ -147,7 +147,7 @@ impl Card {
         if let Some(mapped) = self.mapped {
             let _ = writeln!(text, "mapped {mapped}");
         }
-        if self.accepts_pushes {
+        if self.is_of_node {
             text.push_str("push\n");
         }
         if self.is_stopped {
@@ -193,7 +193,7 @@ mod tests {
             crowd: None,
         };
         let mut card = Card { addresses: addresses.to_vec(), liveness, ..Card::default() };
-        card.accepts_pushes = true;
+        card.is_of_node = true;
         card.is_stopped = true;
         card.limits = vec![("value_bytes".to_owned(), 100)];
         card.borrowed_port = Some(7527);

@@ -177,7 +177,7 @@ impl Engine {
         let liveness = Liveness::new(setup.failure_timeout, rng.fork());
         let card = Card {
             mapped: Some(Mapped::Nothing),
-            accepts_pushes: true,
+            is_of_node: true,
             liveness: liveness.lines(&Default::default()),
             phase: Phase::Starting,
             ..addresses.card()
@@ -726,7 +726,7 @@ impl Engine {
         let card = Card {
             is_impaired: self.health.local().is_impaired(now),
             mapped: Some(self.siblings.mapped()),
-            accepts_pushes: true,
+            is_of_node: true,
             liveness: self.liveness.lines(cx.roster),
             phase: cx.phase,
             is_fetching: self.search.is_fetching(cx.links),

@@ -36,9 +36,8 @@ impl Node {
                 one.status() == Status::Present && one.member_state() == MemberState::Alive
             });
             let cards = alive.filter_map(|one| Some((one.id().to_vec(), Card::parse(one.card()?))));
-            // A card is the text that a node gossips about itself. One without `accepts_pushes`
-            // comes from an old release that does not publish its limits, so skip it.
-            let known = cards.filter(|(_, card)| card.accepts_pushes);
+            // A card is the text that a member gossips about itself. Only nodes list their limits.
+            let known = cards.filter(|(_, card)| card.is_of_node);
             Vec::from_iter(known.map(|(id, card)| (id, card.limits)))
         });
         limits::disagreements(&published.unwrap_or_default())

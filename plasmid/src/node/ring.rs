@@ -22,8 +22,8 @@
 //!
 //! A writer that was frozen can find that its words belong to newer records. It then starts again
 //! at a new position. It replaces a word only if that is unchanged since it has checked its
-//! position. That test misses a newer record that has stored the same value, and writers of an
-//! earlier release do not test at all. So each message still needs a checksum of its own.
+//! position. That test misses a newer record that has stored the same value. So each message still
+//! needs a checksum of its own.
 
 use std::collections::HashSet;
 use std::ops::{Deref, Range};

@@ -64,15 +64,14 @@ impl Node {
         ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
     }
 
-    /// Returns the limits that a member publishes. `None` if it publishes none, for example because
-    /// it runs an old release.
+    /// Returns the limits that a member publishes. `None` for a host without a node.
     ///
     /// # Errors
     ///
     /// Same as [`Host::get`](crate::Host::get).
     #[doc(hidden)]
     pub fn limits_of(&self, member: &[u8]) -> Result<Option<Limits>, Error> {
-        Ok(self.card_of(member)?.filter(|card| card.accepts_pushes).map(|card| {
+        Ok(self.card_of(member)?.filter(|card| card.is_of_node).map(|card| {
             let mut options = Options::default();
             for (name, value) in &card.limits {
                 // Ignore unknown names, because a later release can have more limits.

@@ -168,7 +168,7 @@ impl FileDisk {
         check_is_file(given, fs.stat(&path).ok().map(|found| found.kind))?;
         let lock = open_lock_file(&*fs, &path)
             .map_err(|error| explain_missing_directory(&*fs, failed(error), given, &path))?;
-        // All releases lock this file in this way, so they exclude each other.
+        // 0.1.5 locks this file in the same way, so the two exclude each other.
         lock.try_lock().map_err(|error| match error.kind() {
             io::ErrorKind::WouldBlock => FileError::InUse,
             _ => failed(error),

@@ -19,7 +19,7 @@
 //!
 //! | Sign | What may have happened |
 //! |---|---|
-//! | There is no note. | A failed save, a damaged data directory, or an earlier release |
+//! | There is no note. | A failed save, a damaged data directory, or files of 0.1.2 or older |
 //! | The note names another note file, boot or machine. | A copy, a clone, or any reboot of Linux |
 //! | The note file's mtime is not the time in the note. | A plain `cp` |
 //! | The data lacks the last write that the note names. | Only the data was restored. |
@@ -46,7 +46,7 @@ use crate::sys::file_system::{FileSystem, OpenFile};
 /// systems round their times down to seconds.
 const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 
-/// A note has six numbers. Earlier releases leave a lock file of any other length alone.
+/// A note has six numbers. 0.1.5 leaves a lock file of any other length alone.
 pub(super) const NOTE_LEN: usize = 48;
 
 /// Names the last write of a process. A data directory stores the short id of the shared key with

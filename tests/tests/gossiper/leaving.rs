@@ -224,7 +224,7 @@ fn the_restart_of_a_peer_costs_a_leaving_member_no_failure_timeout() {
     assert_eq!(net.processes[0].host.view().shared_len(), 10_000);
 }
 
-/// An earlier release can take over the address, and would warn of each such packet.
+/// Another program can take over the address, and would warn of each such packet.
 #[test]
 fn no_channel_outlasts_a_member_that_has_left() {
     seeds(10, |seed| {

@@ -209,7 +209,7 @@ fn a_slow_newcomer_is_ready_only_with_its_last_key() {
     });
 }
 
-/// Starts a host without a gossiper. It has no channels, like the gossipers of 0.1.4.
+/// Starts a host without a gossiper. It has no channels.
 fn plain_seed(seed: u64) -> Cluster {
     let mut net = Cluster::new(seed);
     let mut plain = Member::new(0, net.now_ms, Config::default(), options(0));

@@ -56,7 +56,7 @@ fn assert_quiet(a: &mut Host, b: &mut Host) {
 #[test]
 fn expired_keys_do_not_displace_a_live_one() {
     let (mut a, mut b) = (ticked(b'a'), ticked(b'b'));
-    // A host without a clock forgets the oldest keys, as the second release does.
+    // A host without a clock forgets the oldest keys.
     let mut forgetful = host(b'f');
     for key in 0..50 {
         write(&mut a, key..key + 1, if key == 0 { HOUR } else { 1 });

@@ -1,4 +1,4 @@
-//! The stream of changes, in the shape that the page of the second release had.
+//! The stream of changes.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Lines};

@@ -62,8 +62,8 @@ impl<'a> Peer<'a> {
         self.link.notice.as_ref()
     }
 
-    /// Whether the peer is an earlier release, or a host without a node. These send no notice.
-    fn is_earlier(&self) -> bool {
+    /// Whether the peer is a *plain* host, which no node runs. It sends no notice.
+    fn is_plain(&self) -> bool {
         !self.link.has_controls()
     }
 
@@ -158,7 +158,7 @@ impl Layout {
 
     /// Whether the peer gets pushes.
     pub(super) fn uses(&self, peer: ShortId) -> bool {
-        self.routes.is_target(peer) || self.routes.earlier.contains(&peer)
+        self.routes.is_target(peer) || self.routes.plain.contains(&peer)
     }
 
     /// Whether this node's relay lets it use a ring. A relay on this machine must share memory.
@@ -381,15 +381,15 @@ impl Layout {
         all.into_iter().map(|(_, short)| short).collect()
     }
 
-    /// Chooses one bridge to each other tree, by rule 4. Peers of earlier releases send no path, so
-    /// they count as one tree.
+    /// Chooses one bridge to each other tree, by rule 4. Plain hosts send no path, so they
+    /// count as one tree.
     fn find_bridges(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let is_root = self.path.is_empty();
         let is_shared = |member: &ShortId| *member == self.plan.own() || self.path.contains(member);
         let mut by_root = BTreeMap::new();
         for (short, peer) in peers {
             let root = match peer.path() {
-                None if is_root && peer.is_earlier() && peer.counts() => None,
+                None if is_root && peer.is_plain() && peer.counts() => None,
                 None => continue,
                 Some(path) if is_shared(short) || path.iter().any(is_shared) => continue,
                 // The peer is a root. Leave the bridge to it, or each of its peers would build one.
@@ -422,14 +422,13 @@ impl Layout {
             peers.iter().filter_map(|(short, peer)| Some((*short, peer.link.request()?.into())));
         let clients =
             self.bridges.iter().map(|short| (*short, Vec::new())).chain(clients).collect();
-        let earlier =
-            peers.iter().filter(|(_, it)| it.is_earlier()).map(|(short, _)| *short).collect();
+        let plain = peers.iter().filter(|(_, it)| it.is_plain()).map(|(short, _)| *short).collect();
         let on_ring = self.invitation.map(|own| {
             let reads = |peer: &Peer<'_>| peer.invitation().is_some_and(|it| it.ring == own.ring);
             peers.iter().filter(|(_, peer)| reads(peer)).map(|(short, _)| *short).collect()
         });
-        let routes = Routes { own, relay, direct, clients, earlier, on_ring, peers: Vec::new() };
-        let used = peers.iter().filter(|(short, it)| it.is_earlier() || routes.is_target(**short));
+        let routes = Routes { own, relay, direct, clients, plain, on_ring, peers: Vec::new() };
+        let used = peers.iter().filter(|(short, it)| it.is_plain() || routes.is_target(**short));
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
         peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));

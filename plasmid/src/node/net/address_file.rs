@@ -16,7 +16,7 @@ const SUFFIX: &str = ".peers";
 /// Returns the absolute path of the address file for the state file `host`.
 pub(crate) fn path_beside(host: &Path) -> PathBuf {
     let beside_link = with_suffix(host, SUFFIX);
-    // If `host` is a link, the second release wrote the address file beside that link.
+    // If `host` is a link, an address file of 0.1.0 lies beside that link.
     let path = if beside_link.exists() {
         RealFiles.resolve(&beside_link)
     } else {

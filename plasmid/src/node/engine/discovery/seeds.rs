@@ -263,9 +263,8 @@ const fn with_port(mut machine: SocketAddr, port: u16) -> SocketAddr {
 /// `outcome` of the last call of each.
 ///
 /// Some node of a cluster listens on the lowest default port that no other program has. So a caller
-/// goes on only past the ports that others have, or that are frozen. That misses a cluster of an
-/// earlier release, and one that has just lost its lowest node. So it also tries the [`GUESSES`],
-/// once.
+/// goes on only past the ports that others have, or that are frozen. That misses a cluster that
+/// has just lost its lowest node. So it also tries the [`GUESSES`], once.
 fn guess_ports(
     machine: SocketAddr,
     outcome: impl Fn(SocketAddr) -> Option<Outcome>,

@@ -29,11 +29,11 @@ pub(crate) struct Routes {
     /// The clients, each with its direct peers in ascending order. A bridge is a client too. That
     /// is a peer that links this node to a separate tree of relays.
     pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
-    /// The peers that know nothing of relays, such as earlier releases. They get local writes.
-    pub(super) earlier: BTreeSet<ShortId>,
+    /// The peers that no node runs. They know nothing of relays, and get local writes.
+    pub(super) plain: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
     pub(super) on_ring: Option<BTreeSet<ShortId>>,
-    /// All targets and `earlier` peers that do not read the ring, with the nearest first.
+    /// All targets and `plain` peers that do not read the ring, with the nearest first.
     pub(crate) peers: Vec<ShortId>,
 }
 
@@ -51,7 +51,7 @@ impl Routes {
         } else if self.is_above(from) {
             self.clients.contains_key(&to)
         } else {
-            self.is_target(to) || self.is_own(source) && self.earlier.contains(&to)
+            self.is_target(to) || self.is_own(source) && self.plain.contains(&to)
         }
     }
 

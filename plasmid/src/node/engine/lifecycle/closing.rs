@@ -6,8 +6,7 @@
 //! ```
 //!
 //! A node that has sent its program's messages takes the lower path, and first waits briefly for
-//! all members. Only if all confirm may a later node take its id, and so replace its map. The wait
-//! also helps an earlier release, which drops the messages of a member that leaves.
+//! all members. Only if all confirm may a later node take its id, and so replace its map.
 //!
 //! The node waits for *receipts*, by which peers confirm that they hold its state. If it has
 //! written shared keys or messages, one must come from another machine. The node is done when

@@ -312,7 +312,7 @@ impl Link {
         self.can_ask() || self.is_proven && self.rounds() == 0
     }
 
-    /// Whether the peer understands control messages, which earlier releases do not.
+    /// Whether the peer understands control messages, which only nodes do.
     pub(crate) fn has_controls(&self) -> bool {
         self.endpoint.pusher().is_some_and(Pusher::has_receipts)
     }
@@ -553,7 +553,7 @@ impl Link {
         tell: &mut impl FnMut(Sign),
     ) -> bool {
         let Some(pusher) = self.endpoint.pusher_mut() else { return false };
-        // Earlier releases do not mark their answers.
+        // A host without a node may accept no pushes, and then cannot mark its answers.
         let has_answer = pusher.take_answer() || !pusher.has_receipts();
         let is_busy = !arrivals.has_message || self.bytes_since_send > MIN_SPEED;
         // The peer's pings may be queued behind its long message, so answer without being asked.

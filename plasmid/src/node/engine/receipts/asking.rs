@@ -2,7 +2,7 @@
 //!
 //! A question asks whether the peer holds this node's state, and a *receipt* answers it. One is
 //! open at a time. If the states differ, a *round* of gossip syncs them, and the next question
-//! follows. A peer of an earlier release gets only the rounds.
+//! follows. A peer without a node gets only the rounds.
 
 use plasmid_core::internal::Question;
 use plasmid_core::wire::ShortId;
