@@ -19,9 +19,7 @@ use crate::node::net::look_up::seeds_file;
 use crate::node::net::workers::Workers;
 use crate::node::net::{self, Driver, address_file};
 use crate::node::network::Network;
-use crate::node::options::{
-    LaterOptions, NodeOptions, check_failure_timeout, make_eviction_work, own_place,
-};
+use crate::node::options::{NodeOptions, check_failure_timeout, make_eviction_work, own_place};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
@@ -182,7 +180,7 @@ impl NodeBuilder {
     /// Sets how long this node can be frozen or unreachable before the others count it as failed.
     /// The default is 10 s, and the range is from 2 s to 10 minutes.
     pub fn failure_timeout(self, time: Duration) -> Self {
-        self.option("failure_timeout_ms", u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+        self.option("failure_timeout_ms", millis(time))
     }
 
     /// Names the zone of this machine, such as `eu-west-1a`. A change enters each zone once.
@@ -202,7 +200,7 @@ impl NodeBuilder {
     }
 
     /// Combines the settings with the defaults.
-    fn resolve(self) -> Result<(NodeOptions, LaterOptions), Error> {
+    fn resolve(self) -> Result<NodeOptions, Error> {
         let settings = self.settings?;
         if let Some(name) = settings.misplaced(OptionInfo::is_for_node) {
             let reason = match Settings::option(name)?.is_for_tests() {
@@ -212,24 +210,40 @@ impl NodeBuilder {
             let text = format!("a node has no option {name}, because {reason}");
             return Err(InvalidOption(text).into());
         }
-        let NodeOptions { id, seeds, listen, advertise, state, config } = self.defaults;
-        let host = Options { config, ..Options::default() };
-        let values =
-            settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
-        let mut config = values.config();
-        let state = values.state().or(state);
-        let keep_messages = values.keep_messages()?;
-        let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
-        check_failure_timeout(failure_timeout)?;
-        let mut place = own_place(values.zone, values.is_gateway)?;
+        let defaults = self.defaults;
+        let values = settings.apply(Values {
+            host: Options { config: defaults.config, ..Options::default() },
+            id: defaults.id,
+            seeds: defaults.seeds,
+            listen: defaults.listen,
+            advertise: defaults.advertise,
+            data_dir: defaults.data_dir,
+            failure_timeout: defaults.failure_timeout,
+            keep_messages_ms: defaults.keep_messages.map(millis),
+            zone: defaults.zone,
+            is_gateway: defaults.gateway,
+            avoids_shared_memory: !defaults.shared_memory,
+            ..Values::default()
+        });
+        let options = NodeOptions {
+            config: values.config(),
+            state: values.state().or(defaults.state),
+            keep_messages: values.keep_messages()?,
+            id: values.id,
+            seeds: values.seeds,
+            listen: values.listen,
+            advertise: values.advertise,
+            data_dir: values.data_dir,
+            failure_timeout: values.failure_timeout,
+            zone: values.zone,
+            gateway: values.is_gateway,
+            shared_memory: !values.avoids_shared_memory,
+        };
+        check_failure_timeout(options.failure_timeout)?;
         if self.purpose == Purpose::Member {
-            // `accept_unsealed` rules out shared memory. All nodes of the machine read the same
-            // bytes there, so a change cannot be encrypted for only some of them.
-            let is_allowed = !values.avoids_shared_memory && !config.accept_unsealed;
-            place.shares_memory = memory::IS_AVAILABLE && is_allowed;
-            let options = NodeOptions { id, seeds, listen, advertise, state, config };
-            return Ok((options, LaterOptions { data_dir, failure_timeout, keep_messages, place }));
+            return Ok(options);
         }
+        let NodeOptions { seeds, zone, gateway, mut config, .. } = options;
         // A visitor must not evict: that would write to its own map, and so make it a member.
         config.evict_after = None;
         if self.scope.is_some() && self.purpose == Purpose::Visit {
@@ -237,10 +251,16 @@ impl NodeBuilder {
             // keys that members store but no longer gossip.
             config.remembered = usize::MAX;
         }
-        let id = Some(visitor_id()?);
-        let listen = Some(String::new());
-        let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
-        Ok((options, LaterOptions { place, ..LaterOptions::default() }))
+        Ok(NodeOptions {
+            id: Some(visitor_id()?),
+            listen: Some(String::new()),
+            shared_memory: false,
+            seeds,
+            zone,
+            gateway,
+            config,
+            ..NodeOptions::default()
+        })
     }
 
     /// Starts the node. Returns without waiting for other hosts.
@@ -252,9 +272,13 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node, Error> {
         let purpose = self.purpose;
         let scope = self.scope.clone();
-        let (options, LaterOptions { data_dir, failure_timeout, keep_messages, mut place }) =
-            self.resolve()?;
-        let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
+        let options = self.resolve()?;
+        let NodeOptions { id, seeds, listen, advertise, state, mut config, .. } = options;
+        let mut place = own_place(options.zone, options.gateway)?;
+        // `accept_unsealed` rules out shared memory. All nodes of the machine read the same bytes
+        // there, so a change cannot be encrypted for only some of them.
+        place.shares_memory =
+            memory::IS_AVAILABLE && options.shared_memory && !config.accept_unsealed;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
             let text = "a node needs the name of its cluster: pass one, or set PLASMID_CLUSTER for \
@@ -285,14 +309,14 @@ impl NodeBuilder {
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
         host.follow_clock(Arc::new(wall_clock))?;
-        if let Some(time) = keep_messages {
+        if let Some(time) = options.keep_messages {
             host.keep_messages_for(time)?;
         }
         if let Some(scope) = scope {
             host.change(|host| host.set_scope(scope))?;
         }
         let mut data_problems = Vec::new();
-        if let Some(path) = &data_dir {
+        if let Some(path) = &options.data_dir {
             let (dir, findings) = DataDir::open(Arc::new(RealFiles), path, host.lock())?;
             place.directory = if place.shares_memory { dir.identity() } else { None };
             host.node_parts().data_dir.get_or_init(|| dir);
@@ -309,10 +333,10 @@ impl NodeBuilder {
             seeds,
             local_ports,
             former: path.as_deref().map(address_file::read).unwrap_or_default(),
-            storage: Storage::new(has_file, data_dir.is_some()),
+            storage: Storage::new(has_file, options.data_dir.is_some()),
             data_problems,
             generated_id,
-            failure_timeout,
+            failure_timeout: options.failure_timeout,
             max_inbound: crate::sys::net::max_inbound(),
             rng: Rng::with_seed(new_process()?.seed),
         };
@@ -331,6 +355,10 @@ impl NodeBuilder {
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
         Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
     }
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Returns the default id of a node, `hostname:port`.

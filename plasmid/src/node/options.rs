@@ -39,6 +39,21 @@ pub struct NodeOptions {
     pub advertise: Option<String>,
     /// The file in which the node keeps its state. By default, the state is kept only in memory.
     pub state: Option<DurableState>,
+    /// The [directory](crate::NodeBuilder::data_dir) in which the node keeps the shared keys.
+    pub data_dir: Option<PathBuf>,
+    /// How long the node can be frozen or unreachable before the others count it as failed. The
+    /// default is 10 s, and the range is from 2 s to 10 minutes.
+    pub failure_timeout: Option<Duration>,
+    /// How long the node keeps its messages for members that lack them. The default is 20 s, and
+    /// the range is from 1 s to a week.
+    pub keep_messages: Option<Duration>,
+    /// The zone of this machine, such as `eu-west-1a`. A change enters each zone once.
+    pub zone: Option<String>,
+    /// Whether the node is preferred for passing changes on to other machines and zones.
+    pub gateway: bool,
+    /// Whether the node sends changes to the other nodes of its Linux machine through shared
+    /// memory. By default, it does.
+    pub shared_memory: bool,
     /// The configuration of the node's host. Its `cluster` is replaced by the argument of
     /// [`Node::start`](crate::Node::start).
     pub config: Config,
@@ -54,6 +69,12 @@ impl Default for NodeOptions {
             listen: None,
             advertise: None,
             state: None,
+            data_dir: None,
+            failure_timeout: None,
+            keep_messages: None,
+            zone: None,
+            gateway: false,
+            shared_memory: true,
             config,
         }
     }
@@ -70,16 +91,6 @@ pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
     let given = given.as_millis();
     let least = MIN_EVICT_AFTER.as_millis();
     Some(format!("evict_after_ms is {given}, but a node needs at least {least}, and uses that"))
-}
-
-/// The options that only the node's builder can set. A new field in [`NodeOptions`] would break
-/// programs that construct it with a struct literal.
-#[derive(Debug, Default)]
-pub(super) struct LaterOptions {
-    pub(super) data_dir: Option<PathBuf>,
-    pub(super) failure_timeout: Option<Duration>,
-    pub(super) keep_messages: Option<Duration>,
-    pub(super) place: Place,
 }
 
 /// Returns where this node runs: its machine and its zone. Fails if the zone's name is invalid.
