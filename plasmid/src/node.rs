@@ -209,7 +209,7 @@ impl Node {
             return Stats::default();
         }
         let refused = self.host.read(plasmid_core::Host::refused_messages).unwrap_or_default();
-        Stats { refused, ..self.mailbox.stats().network }
+        Stats { refused, ..self.mailbox.stats() }
     }
 
     /// Closes the node. It first waits until three other hosts have received its state, or all of

@@ -93,7 +93,7 @@ use crate::node::engine::siblings::Siblings;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{BACKLOG, CALL, PROBE, TICK};
 use crate::node::memory::Memory;
-use crate::node::stats::Counts;
+use crate::node::stats::Stats;
 use crate::node::status::Status;
 
 /// A node without its sockets and threads. Durations are the [uptime](Now::uptime) of the node.
@@ -365,15 +365,15 @@ impl Engine {
         self.problems.reported()
     }
 
-    pub(crate) fn stats(&self) -> Counts {
-        let mut network = self.links.stats();
-        let ring = self.siblings.counts();
-        network.bytes_in += ring.bytes_in;
-        network.bytes_out += ring.bytes_out;
+    pub(crate) fn stats(&self) -> Stats {
+        let mut stats = self.links.stats();
+        stats.judgements = self.liveness.counts();
+        stats.ring = self.siblings.counts();
+        stats.bytes_in += stats.ring.bytes_in;
+        stats.bytes_out += stats.ring.bytes_out;
         let behind = self.freshness.behind(self.membership.roster(), self.now);
-        let behind = behind.max(self.pauses.delay(self.now));
-        let dismissed = self.links.dismissed();
-        Counts { network, judgements: self.liveness.counts(), ring, behind, dismissed }
+        stats.behind = behind.max(self.pauses.delay(self.now));
+        stats
     }
 
     /// Returns an id for a connection that the driver has accepted.

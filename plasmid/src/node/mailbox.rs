@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::io::{Join, Request};
 use crate::node::seeds::Seed;
-use crate::node::stats::Counts;
+use crate::node::stats::Stats;
 use crate::node::status::Status;
 
 #[derive(Debug)]
@@ -33,7 +33,7 @@ struct MailboxState {
     /// Whether the program has ever asked for events.
     has_listener: bool,
     status: Status,
-    stats: Counts,
+    stats: Stats,
     events: Events,
     /// Why the node's thread has ended: [`Error::Closed`], or its failure.
     end: Option<Error>,
@@ -92,7 +92,7 @@ impl Mailbox {
     /// that repeat a recent subject. `at` is the wall-clock time.
     pub(crate) fn publish(
         &self,
-        status: Option<(Status, Counts)>,
+        status: Option<(Status, Stats)>,
         warnings: Vec<Warning>,
         at: Duration,
     ) -> Vec<String> {
@@ -113,7 +113,7 @@ impl Mailbox {
         texts
     }
 
-    pub(crate) fn set_stats(&self, stats: Counts) {
+    pub(crate) fn set_stats(&self, stats: Stats) {
         self.state().stats = stats;
     }
 
@@ -130,7 +130,7 @@ impl Mailbox {
         read(&self.state().status)
     }
 
-    pub(crate) fn stats(&self) -> Counts {
+    pub(crate) fn stats(&self) -> Stats {
         self.state().stats
     }
 

@@ -6,13 +6,13 @@ use plasmid_core::MemberState::{Alive, Failed, Stopped, Suspect};
 use plasmid_core::{RefusedMessages, Status};
 
 use crate::node::Node;
-use crate::node::stats::Counts;
+use crate::node::stats::Stats;
 
 /// The state of a node at one moment.
 #[derive(Default)]
 struct MetricsSample {
     refused: RefusedMessages,
-    engine: Counts,
+    engine: Stats,
     is_loading: bool,
     /// The number of members of which this node lacks updates that it knows to exist.
     incomplete: u64,
@@ -127,7 +127,7 @@ const METRICS: &[Metric] = &[
     Metric {
         name: "peers",
         help: "The peers with which this node has a working connection.",
-        series: &[series("peers", |s| s.engine.network.peers)],
+        series: &[series("peers", |s| s.engine.peers)],
     },
     Metric {
         name: "siblings_without_ring",
@@ -160,17 +160,17 @@ const METRICS: &[Metric] = &[
     Metric {
         name: "rounds_total",
         help: "The complete rounds.",
-        series: &[series("rounds", |s| s.engine.network.rounds)],
+        series: &[series("rounds", |s| s.engine.rounds)],
     },
     Metric {
         name: "received_bytes_total",
         help: "The bytes that the node has received.",
-        series: &[series("bytes_in", |s| s.engine.network.bytes_in)],
+        series: &[series("bytes_in", |s| s.engine.bytes_in)],
     },
     Metric {
         name: "sent_bytes_total",
         help: "The bytes that the node has sent.",
-        series: &[series("bytes_out", |s| s.engine.network.bytes_out)],
+        series: &[series("bytes_out", |s| s.engine.bytes_out)],
     },
     Metric {
         name: "refused_messages_total",

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::RefusedMessages;
 
-/// The statistics of a node. All fields except `peers` are cumulative counters.
+/// The statistics of a node. All public fields except `peers` are cumulative counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
     /// The number of peers with which the node has a working connection.
@@ -17,6 +17,12 @@ pub struct Stats {
     pub bytes_out: u64,
     /// The messages that the host has refused, by reason.
     pub refused: RefusedMessages,
+    pub(crate) judgements: Judgements,
+    pub(crate) ring: RingCounts,
+    /// How old the node's state may be. Zero if the node knows no member.
+    pub(crate) behind: Duration,
+    /// The connections that the node has closed because it had too many.
+    pub(crate) dismissed: u64,
 }
 
 /// What a node has found out about the liveness of members.
@@ -40,16 +46,4 @@ pub(crate) struct RingCounts {
     pub(crate) gaps: u64,
     /// The live members of this machine that are not in a ring with this node.
     pub(crate) outsiders: u64,
-}
-
-/// All counters of a node. A new field in [`Stats`] would break the struct literals of programs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Counts {
-    pub(crate) network: Stats,
-    pub(crate) judgements: Judgements,
-    pub(crate) ring: RingCounts,
-    /// How old the node's state may be. Zero if the node knows no member.
-    pub(crate) behind: Duration,
-    /// The connections that the node has closed because it had too many.
-    pub(crate) dismissed: u64,
 }

@@ -112,7 +112,6 @@ pub(super) struct Links {
     last_id: LinkId,
     next_at: Duration,
     stats: Stats,
-    dismissed: u64,
 }
 
 impl Links {
@@ -129,7 +128,6 @@ impl Links {
             last_id: 0,
             next_at: Duration::MAX,
             stats: Stats::default(),
-            dismissed: 0,
         }
     }
 
@@ -172,11 +170,6 @@ impl Links {
 
     pub(super) fn stats(&self) -> Stats {
         Stats { peers: self.linked.len() as u64, ..self.stats }
-    }
-
-    /// The number of connections that this node has closed because it was full.
-    pub(super) const fn dismissed(&self) -> u64 {
-        self.dismissed
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -275,7 +268,7 @@ impl Links {
         for (worth, Reverse(id)) in order.into_iter().take(surplus) {
             self.close(id, CloseReason::Parted { is_full: true, is_spare: !worth.is_routed }, now);
         }
-        self.dismissed += surplus as u64;
+        self.stats.dismissed += surplus as u64;
         self.events.push_back(LinkEvent::Full(self.max_inbound));
     }
 

@@ -50,7 +50,7 @@ fn all_sent_bytes_are_counted() {
         cluster.write(0);
         cluster.advance(SECOND / 10);
     }
-    let received: u64 = (0..2).map(|at| cluster.mailbox(at).stats().network.bytes_in).sum();
+    let received: u64 = (0..2).map(|at| cluster.mailbox(at).stats().bytes_in).sum();
     let sent = cluster.bytes_out(&[0, 1]);
     assert!(sent > 0 && sent == received, "{sent} bytes were sent, and {received} received");
 }

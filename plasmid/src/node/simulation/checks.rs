@@ -180,12 +180,12 @@ impl Cluster {
     /// The number of rounds that the running nodes have started. Each is counted at both ends.
     pub(super) fn rounds(&self) -> u64 {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
-        processes.map(|process| process.mailbox.stats().network.rounds).sum::<u64>() / 2
+        processes.map(|process| process.mailbox.stats().rounds).sum::<u64>() / 2
     }
 
     /// The bytes that `nodes` have sent in all.
     pub(super) fn bytes_out(&self, nodes: &[usize]) -> u64 {
-        nodes.iter().map(|at| self.mailbox(*at).stats().network.bytes_out).sum()
+        nodes.iter().map(|at| self.mailbox(*at).stats().bytes_out).sum()
     }
 
     /// The id that a running node has now.

@@ -360,7 +360,7 @@ fn each_machine_gets_an_import_once() {
         assert!(confirmed.is_ok_and(|peers| peers >= 3));
         cluster.advance(10 * SECOND);
         for at in (0..12).step_by(2) {
-            let bytes = cluster.mailbox(at).stats().network.bytes_in;
+            let bytes = cluster.mailbox(at).stats().bytes_in;
             assert!((3_000_000..3_900_000).contains(&bytes), "{bytes} bytes at {bandwidth} B/s");
         }
     }

@@ -71,9 +71,8 @@ fn a_change_enters_each_machine_and_zone_once() {
 
 /// Checks the connections of each node, and the bytes that it sends in a second.
 fn check_idle(cluster: &mut Cluster) {
-    let stats = |it: &Cluster| {
-        Vec::from_iter(it.running().iter().map(|at| it.mailbox(*at).stats().network))
-    };
+    let stats =
+        |it: &Cluster| Vec::from_iter(it.running().iter().map(|at| it.mailbox(*at).stats()));
     let before = stats(cluster);
     cluster.advance(10 * SECOND);
     let costs =

@@ -194,7 +194,7 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     cluster.start(5);
     cluster.converge(70 * SECOND);
     cluster.advance(5 * SECOND);
-    let stats = cluster.mailbox(5).stats().network;
+    let stats = cluster.mailbox(5).stats();
     assert!((400_000..520_000).contains(&stats.bytes_in), "{} bytes", stats.bytes_in);
     assert!(cluster.progress(5).is_settled);
 }
@@ -284,7 +284,7 @@ fn a_node_is_loading_from_the_first_bytes_of_a_slow_seed() {
     let mut cluster = with_large_state(1);
     cluster.network.bandwidth = 20_000;
     cluster.start(3);
-    while cluster.mailbox(3).stats().network.bytes_in == 0 {
+    while cluster.mailbox(3).stats().bytes_in == 0 {
         cluster.advance(SECOND / 1000);
     }
     assert!(cluster.progress(3).is_loading);
