@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::node::Node;
 use crate::node::net::look_up::look_up;
 use crate::node::seeds::{ANY_PORT, Seed, SeedParser, first_address, ports};
-use crate::options::values::Options;
+use crate::options::settings::Settings;
 
 impl Node {
     /// Looks up an item of the option `seeds`, which can block for half a minute. Returns its
@@ -72,12 +72,12 @@ impl Node {
     #[doc(hidden)]
     pub fn limits_of(&self, member: &[u8]) -> Result<Option<Limits>, Error> {
         Ok(self.card_of(member)?.filter(|card| card.is_of_node).map(|card| {
-            let mut options = Options::default();
+            let mut settings = Settings::new();
             for (name, value) in &card.limits {
                 // Ignore unknown names, because a later release can have more limits.
-                let _ = options.set(name, *value);
+                let _ = settings.set(name, *value);
             }
-            options.config.limits
+            settings.config().limits
         }))
     }
 }
