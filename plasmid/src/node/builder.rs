@@ -268,7 +268,8 @@ impl NodeBuilder {
     /// # Errors
     ///
     /// Same as [`Node::start`]. [`Error::Option`] for an invalid option or variable.
-    /// [`Error::File`] if the data directory cannot be used.
+    /// [`Error::File`] if the data directory cannot be used, also because a running process of
+    /// plasmid 0.1.2 or older uses it.
     pub fn start(self) -> Result<Node, Error> {
         let purpose = self.purpose;
         let scope = self.scope.clone();

@@ -12,6 +12,7 @@
 //! beside the writes, in [`maintain`](DataDir::maintain).
 
 mod merge;
+mod old_release;
 mod own_file;
 mod place;
 mod saving;
@@ -27,7 +28,7 @@ use plasmid_core::wire::cluster_hash;
 use crate::error::Error;
 use crate::lock::Lock;
 pub(crate) use crate::store::data_dir::merge::MergeFindings;
-use crate::store::data_dir::merge::{Merge, OtherProcesses, rename_unused};
+use crate::store::data_dir::merge::{Merge, rename_unused};
 use crate::store::data_dir::own_file::{Limits, OwnFile};
 use crate::store::data_dir::place::Directory;
 use crate::store::data_dir::saving::Saving;
@@ -67,10 +68,11 @@ impl DataDir {
     ) -> Result<(DataDir, MergeFindings), Error> {
         let cluster = host.read(|host| cluster_hash(&host.config().cluster))?;
         let place = Arc::new(Directory::create(fs, path, cluster)?);
+        old_release::check_absent(&place)?;
         let slots = FoundSlots::find(&place);
         let mut merge = Merge::all(&place, host)?;
         slots.end_incomplete(&place, host, merge.may_lack_writes);
-        let keeps_names = merge.other_processes == OtherProcesses::ThisRelease;
+        let keeps_names = merge.has_running_process;
         let dir = DataDir {
             place,
             saving: Mutex::default(),
@@ -79,7 +81,7 @@ impl DataDir {
             next_to_add: Mutex::default(),
         };
         let created = dir.take_over(&*dir.syncer()?, &mut merge, host);
-        dir.syncer()?.keeps_names = merge.other_processes != OtherProcesses::EarlierRelease;
+        dir.syncer()?.keeps_names = true;
         let predecessor = slots.take(&dir.place, host);
         match created {
             Ok(()) => dir.take_slot(predecessor, host)?,
@@ -143,7 +145,11 @@ impl DataDir {
         if merge.has_damaged_orphan() {
             slot_file::end_all(&self.place);
         }
-        syncer.keeps_names = merge.other_processes != OtherProcesses::EarlierRelease;
+        // A process of an old release can start after this one, and nothing can refuse it.
+        syncer.keeps_names = !merge.has_old_release;
+        if merge.has_old_release {
+            merge.findings.problems.push(old_release::error(&self.place).to_string());
+        }
         self.take_over(&syncer, &mut merge, host)?;
         let slot = self.saving().slot.as_ref().map(|it| (it.note, it.is_gone(&self.place)));
         match slot {

@@ -9,7 +9,7 @@
 //! frame is valid by itself, so damage costs only the frames that it touches.
 //!
 //! Two empty frames enclose the keys with which a file starts. So a copy that ends between them is
-//! known to be incomplete. The files of earlier releases have no empty frames.
+//! known to be incomplete. The files of 0.1.2 and older have no empty frames.
 
 use std::io::{self, Read};
 
@@ -32,10 +32,12 @@ pub(super) fn is_keys_file(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC)
 }
 
-/// Whether a file starts like one of this release.
-pub(super) fn has_empty_frame(mut source: impl Read) -> bool {
-    let mut start = [0; MAGIC.len() + size_of::<u32>() + HEAD_LEN];
-    source.read_exact(&mut start).is_ok() && start.ends_with(&frame(&[]))
+/// Whether a file starts like one of 0.1.2 or older: with a valid header, but no empty frame.
+pub(super) fn is_of_old_release(source: impl Read) -> bool {
+    let current = [header(), frame(&[])].concat();
+    let mut start = Vec::new();
+    let is_read = source.take(current.len() as u64).read_to_end(&mut start).is_ok();
+    is_read && start.starts_with(&header()) && start != current
 }
 
 /// Wraps records in a frame. They come from memory that is limited to far less than 4 GiB.

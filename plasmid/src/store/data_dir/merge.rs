@@ -8,7 +8,7 @@ use plasmid_core::persist;
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::data_dir::place::{DAMAGED, Directory, KEYS, has_keys, io_error};
-use crate::store::keys_file::{Frames, has_empty_frame};
+use crate::store::keys_file::{Frames, is_of_old_release};
 use crate::sys::file_system::{Access, File, FileSystem, Kind, with_suffix};
 
 /// What a look at the other files has found.
@@ -20,22 +20,15 @@ pub(crate) struct MergeFindings {
     pub(crate) warnings: Vec<String>,
 }
 
-/// The other processes that use a directory.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum OtherProcesses {
-    #[default]
-    Nobody,
-    ThisRelease,
-    /// Such a process takes a replaced file for an orphan, and deletes whatever has its name then.
-    EarlierRelease,
-}
-
 /// One pass through the files.
 #[derive(Debug, Default)]
 pub(super) struct Merge {
     /// The files of ended processes. Their claims keep other processes from merging them too.
     orphans: Vec<Other>,
-    pub(super) other_processes: OtherProcesses,
+    /// Whether another process uses the directory, and whether one runs an
+    /// [old release](super::old_release).
+    pub(super) has_running_process: bool,
+    pub(super) has_old_release: bool,
     pub(super) findings: MergeFindings,
     /// Whether a file is damaged or unreadable.
     pub(super) may_lack_writes: bool,
@@ -99,13 +92,8 @@ impl Merge {
         // A running process also releases a file when a new one has taken its name.
         let is_orphan = is_claimed && file.is_at(fs, path);
         if !is_orphan && has_keys(path) {
-            let is_current = has_empty_frame(file.reader());
-            let owner = if is_current {
-                OtherProcesses::ThisRelease
-            } else {
-                OtherProcesses::EarlierRelease
-            };
-            self.other_processes = self.other_processes.max(owner);
+            self.has_running_process = true;
+            self.has_old_release |= is_of_old_release(file.reader());
         }
         // An unfinished file can hold the room that this process needs.
         if is_orphan && !has_keys(path) && fs.remove(path).is_ok() {

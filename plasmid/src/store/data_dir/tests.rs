@@ -11,6 +11,7 @@ use fastrand::Rng;
 use plasmid_core::{Config, Process};
 
 use super::{DataDir, MergeFindings};
+use crate::error::Error;
 use crate::host::Host;
 use crate::store::keys_file;
 use crate::sys::Instant;
@@ -32,13 +33,22 @@ impl Worker {
     }
 
     fn start_in(fs: Arc<dyn FileSystem>, path: &Path, id: u64, config: Config) -> Self {
+        Worker::try_start_in(fs, path, id, config).expect("a usable directory")
+    }
+
+    fn try_start_in(
+        fs: Arc<dyn FileSystem>,
+        path: &Path,
+        id: u64,
+        config: Config,
+    ) -> Result<Self, Error> {
         let process = Process { generation: 1, nonce: id, seed: 1 };
         let host =
             Host::from(plasmid_core::Host::new(&id.to_be_bytes(), process, config).expect("an id"));
         host.tick_at(Duration::from_secs(1_800_000_000 + id)).expect("an open host");
-        let (dir, findings) = DataDir::open(fs, path, host.lock()).expect("a usable directory");
+        let (dir, findings) = DataDir::open(fs, path, host.lock())?;
         host.node_parts().data_dir.get_or_init(|| dir);
-        Worker { host, findings }
+        Ok(Worker { host, findings })
     }
 
     fn dir(&self) -> &DataDir {
@@ -320,17 +330,78 @@ fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() 
     }
 }
 
+const OLD_RELEASE: &str = "cannot use '/data': a running process of plasmid 0.1.2 or older keeps \
+                           its keys there: upgrade that process to 0.1.5 first, or stop it";
+
+/// Returns a file with the key `old`, as 0.1.2 writes it: without empty frames.
+fn file_of_old_release() -> SavedFile {
+    let disk = FakeDisk::default();
+    let worker = Worker::start(&disk, 9);
+    worker.set("old", 2);
+    let view = worker.host.read(|host| host.view().clone()).expect("no panic");
+    let frames = plasmid_core::persist::all_shared(&view).flat_map(|it| keys_file::frame(&it));
+    let path =
+        PathBuf::from(first_file(&disk).path.to_string_lossy().replace(".keys", "-old.keys"));
+    SavedFile {
+        path,
+        bytes: keys_file::header().into_iter().chain(frames).collect(),
+        modified: None,
+    }
+}
+
 #[test]
-fn no_name_is_used_again_beside_an_earlier_release() {
+fn a_directory_is_refused_until_a_process_of_an_old_release_has_ended() {
+    let disk = FakeDisk::default();
+    Worker::start(&disk, 1).set("new", 2);
+    let old = file_of_old_release();
+    disk.restore(&old);
+    let claim = disk.claim(&old.path).expect("a free file");
+    let files = || Vec::from_iter(disk.backup().into_iter().map(|it| (it.path, it.bytes)));
+    let before = files();
+
+    let refused =
+        Worker::try_start_in(Arc::new(disk.clone()), Path::new("/data"), 2, Config::default());
+    assert_eq!(refused.err().expect("a refusal").to_string(), OLD_RELEASE);
+    assert_eq!(files(), before);
+
+    drop(claim);
+    let worker = Worker::start(&disk, 3);
+    assert_eq!(Vec::from_iter(worker.keys().into_keys()), [b"new", b"old"]);
+    assert!(worker.findings.problems.is_empty() && worker.findings.warnings.is_empty());
+}
+
+/// The claim stands for a worker that has started a moment earlier, and takes the old file over.
+#[test]
+fn a_short_claim_of_an_old_file_causes_no_refusal() {
+    let path = std::env::temp_dir().join(format!("plasmid-old-{}", std::process::id()));
+    let old = file_of_old_release();
+    let file = path.join(old.path.file_name().expect("a name"));
+    std::fs::create_dir_all(&path).expect("a directory");
+    std::fs::write(&file, old.bytes).expect("a file");
+    let claim = RealFiles.claim(&file).expect("a free file");
+    thread::spawn(move || {
+        thread::sleep(Duration::from_millis(200));
+        drop(claim);
+    });
+    assert_eq!(Worker::start_in(Arc::new(RealFiles), &path, 1, Config::default()).keys().len(), 1);
+    std::fs::remove_dir_all(path).expect("a directory");
+}
+
+#[test]
+fn an_old_release_that_starts_later_is_a_problem_and_sees_no_name_used_again() {
     let disk = FakeDisk::default();
     let worker = Worker::start(&disk, 1);
     let first = first_file(&disk).path;
-    let path = PathBuf::from(first.to_string_lossy().replace(".keys", "-theirs.keys"));
-    disk.restore(&SavedFile { path: path.clone(), bytes: keys_file::header(), modified: None });
-    let _theirs = disk.claim(&path).expect("a free file");
+    let old = file_of_old_release();
+    disk.restore(&old);
+    let claim = disk.claim(&old.path).expect("a free file");
     (0..4).for_each(|_| worker.set("page", 100_000));
-    worker.maintain();
+    assert_eq!(worker.maintain().problems, [OLD_RELEASE]);
     assert!(disk.stat(&first).is_err());
+
+    drop(claim);
+    assert_eq!(worker.maintain().problems, [""; 0]);
+    assert_eq!(worker.keys().len(), 2);
 }
 
 #[test]
