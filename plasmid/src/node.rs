@@ -83,6 +83,9 @@ pub struct Member {
     /// The addresses at which the member accepts connections, in order of preference. Empty if it
     /// does not listen.
     pub addresses: Vec<SocketAddr>,
+    /// The version of plasmid that the member runs, such as `0.2.0`. Nodes and gossipers publish
+    /// it. `None` for other hosts, and for members of 0.1.5.
+    pub version: Option<String>,
 }
 
 impl Node {
@@ -116,6 +119,7 @@ impl Node {
                 id: member.id().to_vec(),
                 state: member.member_state(),
                 addresses: Card::parse(member.card().unwrap_or_default()).addresses,
+                version: member.library_version().map(String::from),
             });
             members.collect()
         })

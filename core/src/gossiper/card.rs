@@ -4,6 +4,7 @@
 //!
 //! ```text
 //! gossiper <address in hexadecimal> <failure timeout in milliseconds> <bytes per second>?
+//! version <version of plasmid>
 //! doubts <tag in hexadecimal> ...
 //! relays <short id in hexadecimal> ...
 //! misses <tag in hexadecimal>
@@ -23,7 +24,7 @@ use crate::wire::entry::Body;
 use crate::wire::message::Message;
 use crate::wire::short::{ShortId, keyed_hash};
 
-/// This many doubts and relays fit on a card beside the longest address.
+/// This many doubts and relays fit on a card beside the longest address, and the version.
 pub(super) const MAX_DOUBTS: usize = 200;
 pub(super) const MAX_RELAYS: usize = 4;
 
@@ -117,6 +118,8 @@ impl fmt::Display for Card {
             0 => writeln!(f, " {}", self.timeout_ms)?,
             rate => writeln!(f, " {} {rate}", self.timeout_ms)?,
         }
+        // A host writes only its own card.
+        writeln!(f, "version {}", env!("CARGO_PKG_VERSION"))?;
         if self.is_stopped {
             return writeln!(f, "stopped");
         }
@@ -134,4 +137,29 @@ fn write_line(f: &mut fmt::Formatter<'_>, name: &str, numbers: &[u64]) -> fmt::R
     f.write_str(name)?;
     numbers.iter().try_for_each(|number| write!(f, " {number:x}"))?;
     writeln!(f)
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::vec;
+
+    use super::*;
+    use crate::gossiper::config::MAX_ADDRESS_BYTES;
+    use crate::wire::entry::MAX_CARD_BYTES;
+
+    #[test]
+    fn the_fullest_card_fits() {
+        let card = Card {
+            address: vec![0xff; MAX_ADDRESS_BYTES],
+            timeout_ms: MAX_TIMEOUT_MS,
+            bytes_per_second: u64::MAX,
+            doubts: vec![Tag::MAX; MAX_DOUBTS],
+            relays: vec![ShortId::MAX; MAX_RELAYS],
+            misses: Some(Tag::MAX),
+            is_stopped: false,
+        };
+        let text = card.to_string();
+        assert!(text.len() <= MAX_CARD_BYTES, "{}", text.len());
+        assert_eq!(Card::parse(text.as_bytes()), Some(card));
+    }
 }

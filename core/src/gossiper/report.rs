@@ -1,5 +1,6 @@
 //! What a gossiper tells its program about the members and the traffic.
 
+use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -19,6 +20,8 @@ pub struct GossiperMember {
     pub state: MemberState,
     /// The address at which this host calls the member. `None` for a member without a gossiper.
     pub address: Option<Vec<u8>>,
+    /// The version of plasmid that the member runs, such as `0.2.0`. `None` if it publishes none.
+    pub version: Option<String>,
 }
 
 pub(super) fn members(view: &View, known: &Members) -> Vec<GossiperMember> {
@@ -32,6 +35,7 @@ pub(super) fn members(view: &View, known: &Members) -> Vec<GossiperMember> {
             id: member.id().into(),
             state: member.member_state(),
             address,
+            version: member.library_version().map(String::from),
         });
     }
     members

@@ -109,6 +109,18 @@ impl<'a> Participant<'a> {
         self.copy.log.card(self.hasher)
     }
 
+    /// The version of plasmid in the line `version` of the card. It has only ASCII letters, digits
+    /// and `.+-`, so it is safe to print. `None` if the card has no such line.
+    #[doc(hidden)]
+    pub fn library_version(&self) -> Option<&'a str> {
+        const MAX_BYTES: usize = 64;
+        let mut lines = self.card()?.split(|byte| *byte == b'\n');
+        let version = lines.find_map(|line| line.strip_prefix(b"version "))?;
+        let is_valid = (1..=MAX_BYTES).contains(&version.len())
+            && version.iter().all(|byte| byte.is_ascii_alphanumeric() || b".+-".contains(byte));
+        if is_valid { core::str::from_utf8(version).ok() } else { None }
+    }
+
     /// The liveness of the participant, as last set by [`Host::mark`](crate::Host::mark).
     pub fn member_state(&self) -> MemberState {
         self.copy.extras.member_state

@@ -4,6 +4,7 @@
 //! that later versions can add new kinds of lines:
 //!
 //! ```text
+//! version 0.2.0                  the version of plasmid that the node runs
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! also 7527                      and on this port of these addresses, while no other node wants it
 //! named 7527 7530                nodes of its machine have named these default ports in `listen`
@@ -131,8 +132,9 @@ impl Card {
         card
     }
 
+    /// Encodes the card of this node.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut text = String::new();
+        let mut text = format!("version {}\n", env!("CARGO_PKG_VERSION"));
         // Writing to a string cannot fail.
         for address in &self.addresses {
             let _ = writeln!(text, "at {address}");

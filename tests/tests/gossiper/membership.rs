@@ -98,3 +98,12 @@ fn a_member_appears_when_its_clock_is_corrected() {
     net.run(30_000);
     assert_eq!(net.processes[2].host.generation(), generation);
 }
+
+#[test]
+fn gossipers_publish_their_version() {
+    let net = cluster(1, 3);
+    let Member { host, gossiper, .. } = &net.processes[0];
+    let members = gossiper.as_ref().expect("a gossiper").members(host);
+    let versions = Vec::from_iter(members.iter().map(|member| member.version.as_deref()));
+    assert_eq!(versions, [Some(env!("CARGO_PKG_VERSION")); 3]);
+}

@@ -143,3 +143,22 @@ fn a_forged_card_does_not_last() {
     sync(&mut a, &mut b, BUDGET);
     assert_eq!(card_of(&b, b"a"), text(b"one"));
 }
+
+#[test]
+fn only_a_plain_word_counts_as_the_version_on_a_card() {
+    let mut host = plasmid_tests::kit::host_with("a", Config::default());
+    let long = format!("version {}\n", "1".repeat(65));
+    for (card, version) in [
+        (&b"push\nversion 1.20.3-rc.1+abc\nlife 7\n"[..], Some("1.20.3-rc.1+abc")),
+        (b"push\nlife 7\n", None),
+        (b"version \n", None),
+        (b"version 1 2\n", None),
+        (b"version \x1b[2J\n", None),
+        (b"version \"\xff\n", None),
+        (long.as_bytes(), None),
+    ] {
+        host.set_card(card).expect("a short card");
+        let own = host.participant(b"a").expect("the own map");
+        assert_eq!(own.library_version(), version, "{}", card.escape_ascii());
+    }
+}
