@@ -67,13 +67,18 @@ pub(super) fn node(node: &Node, is_writable: bool) -> Result<String, plasmid::Er
     })
 }
 
-/// What the changes do not tell: where the members are, and the node's problems.
+/// What the changes do not tell: where the members are, their versions, and the node's problems.
 pub(super) fn status(node: &Node) -> Result<String, plasmid::Error> {
-    let member = |Member { id, addresses, .. }: &Member| {
+    let member = |Member { id, addresses, version, .. }: &Member| {
         let place = node.place(id).unwrap_or_default();
         let place =
             format!(r#""machine":{},"zone":{}"#, json!(place.machine()), json!(place.zone()));
-        format!(r#"{{"id":{},"addresses":{},{place}}}"#, name(id), json!(addresses))
+        let version = json!(version);
+        format!(
+            r#"{{"id":{},"addresses":{},{place},"version":{version}}}"#,
+            name(id),
+            json!(addresses)
+        )
     };
     let members = node.members()?.iter().map(member).collect::<Vec<_>>().join(",");
     Ok(format!(r#"{{"members":[{members}],"problems":{}}}"#, json!(node.problems())))

@@ -68,6 +68,7 @@ pub(crate) fn run(
         findings.add(State::Problem, "cluster", summary.to_owned());
     }
     check_members(&visit.members()?, &attempts, &nodes, &mut findings);
+    check_versions(&live, &mut findings);
     check_limits(&visit, &live, &mut findings)?;
     findings.check_clocks(&nodes);
     findings.check_disks(&nodes);
@@ -157,7 +158,7 @@ fn check_members(
     findings: &mut Findings,
 ) {
     let mut healthy = 0;
-    for Member { id, state, addresses } in members {
+    for Member { id, state, addresses, .. } in members {
         let name = quoted(id);
         let has_answered = nodes.contains_key(id);
         match state {
@@ -181,6 +182,23 @@ fn check_members(
     }
     if healthy > 0 {
         findings.add(State::Ok, "member", format!("reached {}", count(healthy, "live member")));
+    }
+}
+
+/// Different versions are no problem, because every rolling upgrade has them.
+fn check_versions(live: &[Member], findings: &mut Findings) {
+    let mut counts = BTreeMap::new();
+    for member in live {
+        if let Some(version) = &member.version {
+            *counts.entry(version).or_insert(0) += 1;
+        } else {
+            let text = format!("{} does not publish its version", quoted(&member.id));
+            findings.add(State::Unknown, "version", text);
+        }
+    }
+    for (version, members) in counts {
+        let text = format!("plasmid {version} runs at {}", count(members, "member"));
+        findings.add(State::Ok, "version", text);
     }
 }
 

@@ -23,6 +23,7 @@ pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Resu
             object["addresses"] = addresses(member).into();
             object["machine"] = place(member).machine().into();
             object["zone"] = place(member).zone().into();
+            object["version"] = member.version.as_deref().into();
             object
         });
         return out.json(&objects.collect());
@@ -34,12 +35,14 @@ pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Resu
         // In a script, `read id state addresses` would append further fields to the addresses.
         return out.table(["ID", "STATE", "ADDRESSES"], rows);
     }
-    let rows = rows.zip(members.iter().map(place)).map(|([id, state, addresses], place)| {
+    let rows = rows.zip(&members).map(|([id, state, addresses], member)| {
+        let place = place(member);
         let machine = place.machine().unwrap_or_default();
         let zone = place.zone().unwrap_or_default();
-        [id, state, addresses, machine.into(), zone.into()]
+        let version = member.version.as_deref().unwrap_or("unknown");
+        [id, state, addresses, machine.into(), zone.into(), version.into()]
     });
-    out.table(["ID", "STATE", "ADDRESSES", "MACHINE", "ZONE"], rows)
+    out.table(["ID", "STATE", "ADDRESSES", "MACHINE", "ZONE", "VERSION"], rows)
 }
 
 /// Evicts a member. Returns the number of members that have confirmed it.

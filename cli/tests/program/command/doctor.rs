@@ -11,10 +11,14 @@ fn a_healthy_cluster_has_no_problems() {
     let cluster = Cluster::of(2);
     cluster.host().shared().set("sale", "on").expect("a write");
     cluster.host().wait_seen(None, Some(1), PATIENCE).expect("a confirmation");
-    let expected = "ok\tmember\treached 2 live members\n\
-                    ok\tlimits\t2 members have the same limits\n\
-                    ok\tclock\tthis machine has the same time as 2 members\n\
-                    ok\tkey\t'sale' has 2 bytes from 'm0' at 2 members\n";
+    let version = env!("CARGO_PKG_VERSION");
+    let expected = format!(
+        "ok\tmember\treached 2 live members\n\
+         ok\tversion\tplasmid {version} runs at 2 members\n\
+         ok\tlimits\t2 members have the same limits\n\
+         ok\tclock\tthis machine has the same time as 2 members\n\
+         ok\tkey\t'sale' has 2 bytes from 'm0' at 2 members\n"
+    );
     assert_eq!(cluster.run("doctor sale").ok(), expected);
     let ran = cluster.run("doctor other").fails(1, "found 1 problem");
     assert!(ran.text().contains("no member has the shared key 'other'"), "{ran:?}");

@@ -1,6 +1,6 @@
 //! `members` and `evict`, and what a visit leaves behind.
 
-use plasmid::{MemberState, Status};
+use plasmid::{Host, MemberState, Status};
 
 use crate::cluster::{Cluster, eventually};
 
@@ -23,10 +23,29 @@ fn only_a_dead_member_is_evicted() {
     assert_eq!(old().participants().len(), 2, "the command has become a member");
     let address = cluster.nodes[0].addresses()[0];
     let machine = cluster.nodes[0].place("m0").expect("a node").machine().expect("a machine");
-    let place = format!(r#""machine":"{machine}","zone":null"#);
+    let version = env!("CARGO_PKG_VERSION");
+    let rest = format!(r#""machine":"{machine}","zone":null,"version":"{version}""#);
     let expected =
-        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"],{place}}}]\n");
+        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"],{rest}}}]\n");
     assert_eq!(cluster.run("members --json").ok(), expected);
+}
+
+#[test]
+fn a_member_without_a_valid_version_shows_as_unknown() {
+    let cluster = Cluster::of(1);
+    for (id, card) in [("none", "push\n"), ("odd", "version \x1b[2J\n")] {
+        let host = Host::new(id, cluster.config()).expect("a host");
+        host.change(|host| host.set_card(card.as_bytes())).expect("a host").expect("a card");
+        cluster.meet(&host);
+    }
+    let members: serde_json::Value =
+        serde_json::from_str(&cluster.run("members --json").ok()).expect("JSON");
+    let versions = [0, 1, 2].map(|at| members[at].get("version").expect("a field").as_str());
+    assert_eq!(versions, [Some(env!("CARGO_PKG_VERSION")), None, None]);
+    let table = cluster.run("members").ok();
+    assert!(table.lines().all(|line| line.split('\t').count() == 3), "{table}");
+    let findings = cluster.run("doctor").ok();
+    assert!(findings.contains("unknown\tversion\t'odd' does not publish its version\n"));
 }
 
 #[test]

@@ -34,7 +34,9 @@ fn a_terminal_gets_tables_and_no_control_characters() {
         on_terminal(list),
         format!("KEY   TTL  VALUE\nk          \\xff\n日本       {escaped}\n")
     );
-    assert!(on_terminal(cluster.command(&["members"])).contains("\x1b[32malive"));
+    let members = on_terminal(cluster.command(&["members"]));
+    assert!(members.contains("\x1b[32malive"));
+    assert!(members.trim_end().ends_with(env!("CARGO_PKG_VERSION")), "{members}");
     let confirmation = on_terminal(cluster.command(&["set", "k", "v"]));
     assert!(confirmation.ends_with("Set 'k', confirmed by 1 member.\n"), "{confirmation}");
 }
