@@ -631,10 +631,7 @@ impl Engine {
         self.connect()?;
         self.advance_start()?;
         self.serve_waits()?;
-        if self.closing.has_begun() {
-            // The tick checks this too, but a short program can end before the next one.
-            self.problems.check_messages(&self.host, self.membership.roster());
-        }
+        if self.closing.has_begun() {}
         self.report();
         let view = outlook::ClosingView {
             search: &self.search,
