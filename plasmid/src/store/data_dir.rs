@@ -72,7 +72,7 @@ impl DataDir {
         let slots = FoundSlots::find(&place);
         let mut merge = Merge::all(&place, host)?;
         slots.end_incomplete(&place, host, merge.may_lack_writes);
-        let keeps_names = merge.has_running_process;
+        let keeps_names = merge.has_running_process && !merge.has_old_release;
         let dir = DataDir {
             place,
             saving: Mutex::default(),
@@ -81,7 +81,7 @@ impl DataDir {
             next_to_add: Mutex::default(),
         };
         let created = dir.take_over(&*dir.syncer()?, &mut merge, host);
-        dir.syncer()?.keeps_names = true;
+        dir.syncer()?.keeps_names = !merge.has_old_release;
         let predecessor = slots.take(&dir.place, host);
         match created {
             Ok(()) => dir.take_slot(predecessor, host)?,
