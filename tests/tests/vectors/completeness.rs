@@ -11,6 +11,9 @@ use syn::{Expr, ExprLit, Item, Lit};
 use super::files::{bytes, number, vectors};
 use crate::tidy::files::{File, sources_in};
 
+/// No host reads this section, but the vectors of a release have it.
+const RESERVED: u64 = 58;
+
 /// Returns the name of each constant in the library's module `tag`, by its value.
 fn tags_of_the_library() -> BTreeMap<u64, String> {
     let file = syn::parse_file(include_str!("../../../core/src/wire/message.rs")).expect("Rust");
@@ -63,7 +66,8 @@ fn every_section_has_a_vector_and_a_grammar() {
         assert!(vectors.contains(tag), "{name} ({tag}) has no vector");
         assert!(grammar.contains(tag), "{name} ({tag}) has no rule in the grammar");
     }
-    assert!(vectors.iter().eq(library.keys()), "a vector has a tag that the library lacks");
+    let used = vectors.iter().filter(|tag| **tag != RESERVED);
+    assert!(used.eq(library.keys()), "a vector has a tag that the library lacks");
 }
 
 #[test]
