@@ -631,7 +631,6 @@ impl Engine {
         self.connect()?;
         self.advance_start()?;
         self.serve_waits()?;
-        if self.closing.has_begun() {}
         self.report();
         let view = outlook::ClosingView {
             search: &self.search,

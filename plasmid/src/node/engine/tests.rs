@@ -32,7 +32,7 @@ struct Bed {
 impl Bed {
     fn new(count: u16) -> Self {
         let host = Host::new("node", Default::default()).expect("an id");
-        let mut links = Links::new(host.clone(), 1, false);
+        let mut links = Links::new(host.clone(), 1);
         for remote in (1..=count).map(|port| SocketAddr::from(([10, 0, 0, 1], port))) {
             links.call(remote, CALL, Duration::ZERO);
             let Some(Action::Connect(id, _)) = links.next_action() else { panic!("no call") };
