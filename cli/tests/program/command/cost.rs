@@ -23,7 +23,7 @@ fn short_commands_fetch_no_other_keys() {
 }
 
 #[test]
-fn an_export_has_every_key_with_a_ttl() {
+fn an_export_has_every_key_with_a_ttl_or_fails() {
     let fill = |host: &Host| {
         for key in 0..66_000 {
             let write = |it: &mut plasmid::core::Host| {
@@ -35,11 +35,11 @@ fn an_export_has_every_key_with_a_ttl() {
     let cluster = Cluster::of(1);
     fill(cluster.host());
     assert_eq!(cluster.run("export").ok().matches("ttl_ms").count(), 66_000);
+    // A host without a clock reports no number of keys.
     let cluster = Cluster::of(0);
     let host = Host::new("plain", cluster.config()).expect("a host");
     fill(&host);
-    let export = cluster.run(&format!("export --seed {}", serve(host, |_| ()))).ok();
-    assert_eq!(export.matches("ttl_ms").count(), 66_000);
+    cluster.run(&format!("export --seed {}", serve(host, |_| ()))).fails(3, "keys may be missing");
 }
 
 #[test]
