@@ -111,7 +111,6 @@ impl<'a> Participant<'a> {
 
     /// The version of plasmid in the line `version` of the card. It has only ASCII letters, digits
     /// and `.+-`, so it is safe to print. `None` if the card has no such line.
-    #[doc(hidden)]
     pub fn library_version(&self) -> Option<&'a str> {
         const MAX_BYTES: usize = 64;
         let mut lines = self.card()?.split(|byte| *byte == b'\n');
