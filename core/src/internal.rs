@@ -284,11 +284,6 @@ impl Host {
         self.checks.run(parts, &mut self.warnings);
     }
 
-    /// The text of [`take_warning`](Host::take_warning).
-    pub fn take_lost_writes(&mut self) -> Option<String> {
-        self.take_warning().as_ref().map(Warning::to_string)
-    }
-
     // Visitors.
 
     /// The start of the id of every visitor.

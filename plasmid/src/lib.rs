@@ -89,7 +89,6 @@ pub use crate::node::{Event, Member, Node, NodeOptions, Place, Stats};
 pub use crate::options::info::OptionInfo;
 pub use crate::options::settings::Settings;
 pub use crate::options::value::{OptionType, OptionValue};
-pub use crate::options::values::Options;
 pub use crate::process::{new_process, was_forked};
 pub use crate::receipts::quorum::Quorum;
 pub use crate::store::disk::{Disk, FileDisk, Whereabouts};

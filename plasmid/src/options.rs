@@ -3,7 +3,6 @@
 
 mod environment;
 pub(crate) mod info;
-mod numeric;
 pub(crate) mod settings;
 mod table;
 #[cfg(test)]

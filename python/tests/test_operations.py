@@ -18,7 +18,7 @@ LANGUAGES = {
 # The public names that need no row, as patterns by reason.
 EXEMPT = {
     "Rust": {
-        "options": r"(NodeBuilder|Settings|Options|OptionInfo|GossiperConfig|Quorum|Secret)::.*",
+        "options": r"(NodeBuilder|Settings|OptionInfo|GossiperConfig|Quorum|Secret)::.*",
         "the option of a file": r"(DurableState|FileDisk)::.*",
         "results and errors": r"(Change|Changes|WatchItem|Message|Place|Error|ErrorKind)::.*",
         "fields": r".*::(name|buffered|peer)|Participant::id|Gossiper::host",

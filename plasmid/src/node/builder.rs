@@ -23,7 +23,7 @@ use crate::node::options::{NodeOptions, check_failure_timeout, make_eviction_wor
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
-use crate::options::values::{Options, Values};
+use crate::options::values::Values;
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
@@ -212,7 +212,7 @@ impl NodeBuilder {
         }
         let defaults = self.defaults;
         let values = settings.apply(Values {
-            host: Options { config: defaults.config, ..Options::default() },
+            config: defaults.config,
             id: defaults.id,
             seeds: defaults.seeds,
             listen: defaults.listen,

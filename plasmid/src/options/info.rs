@@ -116,17 +116,6 @@ impl OptionInfo {
         (!self.is_for_tests()).then(|| format!("PLASMID_{}", self.name.to_uppercase()))
     }
 
-    /// Finds an option by name. The error lists the names of all `options`.
-    pub(super) fn among(
-        options: impl Iterator<Item = &'static OptionInfo> + Clone,
-        name: &str,
-    ) -> Result<&'static OptionInfo, InvalidOption> {
-        options.clone().find(|option| option.name == name).ok_or_else(|| {
-            let names = options.map(OptionInfo::name).collect::<Vec<_>>().join(", ");
-            InvalidOption(format!("there is no option {name:?}; there are {names}"))
-        })
-    }
-
     /// Converts a value to the variant that [`apply`](OptionInfo::apply) takes.
     pub(super) fn check(&self, value: OptionValue) -> Result<OptionValue, InvalidOption> {
         use OptionValue::{Bytes, Flag, List, Number, Path, Secrets, Text};

@@ -47,7 +47,10 @@ impl Settings {
     ///
     /// [`InvalidOption`], whose message lists the names.
     pub fn option(name: &str) -> Result<&'static OptionInfo, InvalidOption> {
-        OptionInfo::among(OPTIONS.iter(), name)
+        OPTIONS.iter().find(|option| option.name() == name).ok_or_else(|| {
+            let names = OPTIONS.iter().map(OptionInfo::name).collect::<Vec<_>>().join(", ");
+            InvalidOption(format!("there is no option {name:?}; there are {names}"))
+        })
     }
 
     /// Sets an option, and replaces its earlier value. The range of a limit is checked when the
@@ -122,7 +125,7 @@ impl Settings {
     /// [`Error::Option`] if an option of nodes is set. Otherwise the same as [`Host::open`].
     pub fn create_host(&self, id: impl AsRef<[u8]>) -> Result<Host, Error> {
         let values = self.host_values()?;
-        let process = values.host.process()?;
+        let process = values.process()?;
         let kept = values.keep_messages()?;
         let host = match values.state() {
             Some(state) => Host::open(id, values.config(), state.with_process(process))?,
@@ -147,8 +150,7 @@ impl Settings {
             let text = "a restored host lives in memory, so it must not have a path";
             return Err(InvalidOption(text.to_owned()).into());
         }
-        let mut host =
-            plasmid_core::Host::restore(snapshot, values.host.process()?, values.config())?;
+        let mut host = plasmid_core::Host::restore(snapshot, values.process()?, values.config())?;
         host.set_writes_per_minute(values.writes_per_minute);
         if let Some(time) = values.keep_messages()? {
             host.keep_messages_for(time);

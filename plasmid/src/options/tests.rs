@@ -6,10 +6,9 @@ use std::time::Duration;
 use plasmid_core::Limits;
 
 use crate::error::kind::ErrorKind;
-use crate::options::numeric::numeric;
 use crate::options::settings::Settings;
 use crate::options::value::OptionType;
-use crate::options::values::{Options, Values};
+use crate::options::values::Values;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
@@ -34,9 +33,9 @@ fn read_secrets_file(test: &str, contents: &[u8]) -> Result<usize, String> {
 
 #[test]
 fn the_error_for_an_unknown_option_lists_all_options() {
-    let error = Options::default().set("keybytes", 1).expect_err("no such option").to_string();
+    let error = Settings::new().set("keybytes", 1).expect_err("no such option").to_string();
     assert!(error.starts_with("there is no option \"keybytes\"; there are "));
-    assert!(numeric().all(|option| error.contains(option.name())), "{error}");
+    assert!(Settings::options().iter().all(|option| error.contains(option.name())), "{error}");
 }
 
 #[test]
@@ -64,10 +63,7 @@ fn every_option_changes_something_of_its_own() {
 #[test]
 fn the_table_has_the_real_defaults() {
     let check = |config: plasmid_core::Config, name, default| {
-        let defaults = || Values {
-            host: Options { config: config.clone(), ..Options::default() },
-            ..Values::default()
-        };
+        let defaults = || Values { config: config.clone(), ..Values::default() };
         let mut settings = Settings::new();
         settings.set_text(name, default).expect(name);
         assert_eq!(format!("{:?}", settings.apply(defaults())), format!("{:?}", defaults()));
@@ -85,11 +81,10 @@ fn the_table_has_the_real_defaults() {
 
 #[test]
 fn an_invalid_choice_changes_nothing() {
-    let mut options = Options::default();
-    let before = format!("{options:?}");
-    let error = options.set("digests", 3).expect_err("there are three kinds").to_string();
+    let mut settings = Settings::new();
+    let error = settings.set("digests", 3).expect_err("there are three kinds").to_string();
     assert_eq!(error, "digests is 3, but must be 0 (smallest) or 1 (plain) or 2 (sketch)");
-    assert_eq!(format!("{options:?}"), before);
+    assert!(settings.get("digests").is_none());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The structs that hold the values of the options.
+//! The struct that holds the values of the options.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,54 +10,19 @@ use crate::process::new_process;
 use crate::store::durable_state::DurableState;
 use crate::sys;
 
-/// The numeric options of a host. [`Settings`](crate::Settings) has all options of hosts and nodes.
-///
-/// ```
-/// # use plasmid::Options;
-/// let mut options = Options::default();
-/// options.set("key_bytes", 100)?;
-/// assert_eq!(options.config.limits.key_bytes, 100);
-/// let error = options.set("ordering", 7).expect_err("there are two orders");
-/// assert_eq!(error.to_string(), "ordering is 7, but must be 0 (depth) or 1 (breadth)");
-/// # Ok::<(), plasmid::InvalidOption>(())
-/// ```
-#[derive(Clone, Debug, Default)]
-pub struct Options {
-    /// The configuration to create the host with.
-    pub config: Config,
-    /// Whether the file of the host is [relaxed](crate::DurableState::relaxed). Default: `false`.
-    pub is_relaxed: bool,
-    /// Overrides [`Process::generation`], which is otherwise derived from the clock.
-    pub generation: Option<u64>,
-    /// Overrides [`Process::nonce`], which is otherwise random.
-    pub nonce: Option<u64>,
-    /// Overrides [`Process::seed`], which is otherwise random.
-    pub seed: Option<u64>,
-}
-
-impl Options {
-    /// Returns the generation, nonce and seed for a new host. Unset ones come from [`new_process`].
-    ///
-    /// # Errors
-    ///
-    /// [`Error::Entropy`] if the operating system cannot provide random numbers.
-    pub fn process(&self) -> Result<Process, Error> {
-        let drawn = new_process()?;
-        Ok(Process {
-            generation: self.generation.unwrap_or(drawn.generation),
-            nonce: self.nonce.unwrap_or(drawn.nonce),
-            seed: self.seed.unwrap_or(drawn.seed),
-        })
-    }
-}
-
 /// The default of the option `failure_timeout_ms`.
 pub(crate) const FAILURE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The values of all options of a host or a node.
 #[derive(Debug, Default)]
 pub(crate) struct Values {
-    pub(crate) host: Options,
+    pub(crate) config: Config,
+    /// Whether the state file is [relaxed](DurableState::relaxed).
+    pub(crate) is_relaxed: bool,
+    /// These three override the fields of [`Process`].
+    pub(crate) generation: Option<u64>,
+    pub(crate) nonce: Option<u64>,
+    pub(crate) seed: Option<u64>,
     /// The secrets from `secrets_file`. They follow those in the configuration.
     pub(crate) file_secrets: Vec<Secret>,
     pub(crate) path: Option<PathBuf>,
@@ -78,9 +43,19 @@ pub(crate) struct Values {
 impl Values {
     /// The configuration of the host.
     pub(crate) fn config(&self) -> Config {
-        let mut config = self.host.config.clone();
+        let mut config = self.config.clone();
         config.secrets.extend_from_slice(&self.file_secrets);
         config
+    }
+
+    /// The generation, nonce and seed for a new host. Unset ones come from [`new_process`].
+    pub(crate) fn process(&self) -> Result<Process, Error> {
+        let drawn = new_process()?;
+        Ok(Process {
+            generation: self.generation.unwrap_or(drawn.generation),
+            nonce: self.nonce.unwrap_or(drawn.nonce),
+            seed: self.seed.unwrap_or(drawn.seed),
+        })
     }
 
     /// How long the host keeps the program's broadcasts for members that lack them, if that is set.
@@ -99,6 +74,6 @@ impl Values {
             return None;
         }
         let state = DurableState::new(self.path.as_ref()?);
-        Some(if self.host.is_relaxed { state.relaxed() } else { state })
+        Some(if self.is_relaxed { state.relaxed() } else { state })
     }
 }

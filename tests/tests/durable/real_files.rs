@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host};
 use plasmid_tests::checksum::fix_checksum;
-use plasmid_tests::kit::process;
+use plasmid_tests::kit::{next_warning, process};
 
 /// A temporary directory that is removed on drop.
 struct TempDir(PathBuf);
@@ -282,7 +282,7 @@ fn a_host_keeps_its_file_and_warns_when_the_directory_has_moved() {
     host.keep_warnings();
     fs::rename(&old, &new).expect("a free name");
     host.set("key", "late").expect("the disk works");
-    let warning = host.change(|host| host.take_lost_writes()).expect("an open host");
+    let warning = host.change(next_warning).expect("an open host");
     assert!(warning.is_some_and(|text| text.contains("has moved")));
     host.close().expect("the disk works");
     assert!(!old.exists());

@@ -2,6 +2,7 @@
 
 use plasmid_core::{Config, Host, MemberState};
 use plasmid_tests::datagrams::{Datagram, Member, Process as _, name, options, process};
+use plasmid_tests::kit::next_warning;
 
 use super::{Cluster, NOBODY, VERDICT_MS, cluster, cluster_with, has_failed, set, stay_alive};
 
@@ -65,7 +66,7 @@ fn damaged_and_foreign_datagrams_change_nothing_and_cause_a_warning() {
     assert_eq!((member.transmit(net.now_ms), member.host.change_count()), (vec![], before));
     let refused = member.host.refused_messages();
     assert!(refused.malformed > 0 && refused.foreign > 0);
-    assert!(member.host.take_lost_writes().expect("a warning").contains("another cluster"));
+    assert!(next_warning(&mut member.host).expect("a warning").contains("another cluster"));
 }
 
 #[test]

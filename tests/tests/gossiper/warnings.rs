@@ -2,11 +2,12 @@
 
 use plasmid_core::{Config, Gossiper, Secret};
 use plasmid_tests::datagrams::{Member, name, options};
+use plasmid_tests::kit::next_warning;
 
 use super::{Cluster, NOBODY, cluster, cluster_with, join, set, share};
 
 fn warnings(net: &mut Cluster, at: usize) -> String {
-    std::iter::from_fn(|| net.processes[at].host.take_lost_writes()).collect()
+    std::iter::from_fn(|| next_warning(&mut net.processes[at].host)).collect()
 }
 
 #[track_caller]
