@@ -846,7 +846,7 @@ class Host {
   /// - PLASMID_FOREIGN: the message belongs to another cluster.
   /// - PLASMID_UNSEALED, PLASMID_UNKNOWN_SECRET: the sender's secrets do not match.
   /// - PLASMID_LIMIT: the message is too long.
-  [[nodiscard]] Answer receive(Data data, std::size_t budget = datagram_bytes) {
+  Answer receive(Data data, std::size_t budget = datagram_bytes) {
     Answer answer = try_receive(data, budget);
     check(answer.status);
     return answer;

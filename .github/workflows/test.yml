@@ -22,11 +22,10 @@ jobs:
       image: rust:1.95.0-bookworm
       options: --privileged --init --shm-size=2g
     env:
-      # This is the Rust of the image. The newest one can have new lints, and a format of rustdoc
-      # that cargo-semver-checks cannot read.
+      # This is the Rust of the image. The newest one can have new lints.
       RUSTUP_TOOLCHAIN: 1.95.0
     steps:
-      # `make test-compat` builds earlier releases from the history.
+      # `make test-compat` builds the last release from the history.
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0, persist-credentials: false }
       # The job runs as root, and git and Firefox refuse the directories of the runner's user.

@@ -42,7 +42,6 @@ pub use crate::error::HostError;
 pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::host::steps::{Applied, Opening};
-pub use crate::messages::queues::ReaderId;
 pub use crate::round::lack::{Lack, Lacks};
 pub use crate::round::terms::{StreamTerms, Terms};
 pub use crate::stream::fanout::Fanout;

@@ -95,6 +95,7 @@ pub use host::steps::Answer;
 pub use maps::log::subject::Update;
 pub use maps::participant::Participant;
 pub use messages::delivery::{Message, MessageKind};
+pub use messages::queues::ReaderId;
 pub use seal::Secret;
 pub use seal::text::SecretError;
 pub use shared::refusal::Refusal;

@@ -24,8 +24,8 @@ EXEMPT = {
         "fields": r".*::(name|buffered|peer)|Participant::id|Gossiper::host",
         "a batch as a collection": r"Batch::(len|is_empty|clear)",
         "the lower layer": r"core::Host::.*|Host::(view|read|change)|new_process|was_forked",
-        "its state": r"View::(now|count|held_count)|Participant::card",
-        "steps of a round or a wait": r"(Answer|WaitSeen)::.*|View::(syn|answer|\w+_terms)",
+        "its state": r"View::(now|count|held_count)|Participant::(card|library_version)",
+        "steps of a round or a wait": r"(Answer|WaitSeen)::.*",
     },
     "C": {
         "options": r"config_.*",

@@ -186,7 +186,6 @@ impl Host {
     }
 
     /// Counts a message that was refused with this error. [`Host::receive`] does so automatically.
-    /// This is for programs that handle a message in [steps](Host::apply).
     pub fn note_refused(&mut self, error: &Error) {
         let count = match error {
             Error::Malformed(_) => &mut self.refused.malformed,

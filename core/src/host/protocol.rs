@@ -110,6 +110,7 @@ impl Host {
 
     /// Starts a round by choosing the contents of its Syn: the form of the state summary and, on a
     /// stream, whether to include the host's own new updates.
+    #[doc(hidden)]
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let plan = self.reconciler.begin(&mut self.data.state, terms);
         self.opening(plan, terms)
@@ -155,6 +156,7 @@ impl Host {
 
     /// Applies the updates in a message (step 2 of 4). Only this step changes the copies of other
     /// participants.
+    #[doc(hidden)]
     pub fn apply(&mut self, message: &Message<'_>) -> Applied {
         let mut applied = self.prepare(message);
         message.updates().for_each(|updates| self.apply_updates(&updates, &mut applied));
@@ -163,6 +165,7 @@ impl Host {
 
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
+    #[doc(hidden)]
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
         round::greet(&mut self.data.state, &message.sender);
         self.pass_on();
@@ -173,11 +176,13 @@ impl Host {
 
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
+    #[doc(hidden)]
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         self.apply_and_tell(updates, applied);
     }
 }
 
+#[doc(hidden)]
 impl View {
     /// Builds the Syn that starts a round.
     pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
@@ -223,6 +228,7 @@ impl View {
 impl Host {
     /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
     /// id conflict or to the eviction of this host.
+    #[doc(hidden)]
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
         // The peer of a read-only exchange is not trusted. The host notes only what it has sent.
         if !answer.is_for_follower {

@@ -113,6 +113,7 @@ pub(crate) enum PushMode {
 
 pub(crate) const OUT_OF_TURN: Error = Error::Malformed("a message arrived out of turn");
 
+#[doc(hidden)]
 impl View {
     /// Returns the terms for receiving a datagram and answering it in at most `budget` bytes. A
     /// budget of 0 means no answer.

@@ -4,7 +4,7 @@ use std::time::Duration;
 use std::vec;
 
 use plasmid_core::Message;
-use plasmid_core::internal::ReaderId;
+use plasmid_core::ReaderId;
 
 use crate::error::Error;
 use crate::host::Host;

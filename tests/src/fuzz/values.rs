@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::internal::ReaderId;
+use plasmid_core::ReaderId;
 use plasmid_core::{Config, Host, Limits, MemberState, MessageKind, Process};
 
 use crate::fuzz::choices::Choices;

@@ -1,6 +1,6 @@
 //! The steps that send and read messages between members.
 
-use plasmid_core::internal::ReaderId;
+use plasmid_core::ReaderId;
 
 use super::{Call, Event, World, pick};
 

@@ -86,8 +86,8 @@ fn the_parts_of_the_core_extend_neither_the_host_nor_its_state() {
         ("impl Host ", "host/ internal.rs stream.rs persist/snapshot.rs"),
         ("impl State ", "state.rs"),
         ("impl Data ", "data.rs"),
-        // A field cannot stand in another file than its struct.
-        ("#[doc(hidden)]", "internal.rs lib.rs config.rs"),
+        // A field cannot stand in another file than its struct. The steps of a round stay together.
+        ("#[doc(hidden)]", "internal.rs lib.rs config.rs host/protocol.rs round/terms.rs"),
     ];
     for (start, names) in homes {
         check(&files, &format!("this belongs in one of: {names}"), |file, line| {

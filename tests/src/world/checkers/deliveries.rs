@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plasmid_core::internal::ReaderId;
+use plasmid_core::ReaderId;
 use plasmid_core::{Host, Message, MessageKind};
 
 use crate::world::host::own;
