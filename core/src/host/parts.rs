@@ -71,7 +71,6 @@ impl Host {
             cx,
             source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
             permanent_keys: state.shared_map.remembered().permanent,
-            oldest_recent: state.shared_map.remembered().oldest_recent(),
             suspect_below: state.shared_map.suspect_below(message),
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, cx.seed),
@@ -202,13 +201,9 @@ fn standing(view: &View, sender: &Sender<'_>) -> Standing {
 
 /// Decides which updates the sender of a message may get.
 pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms: &Terms) -> Grant {
-    let scope = visitors::scope(message, terms);
-    // Without `keeps_all`, the peer keeps only the newest keys with a TTL, so send no older ones.
-    let keeps_all = scope.is_some() || Extensions::keeps_lasting(message);
     Grant {
-        scope,
+        scope: visitors::scope(message, terms),
         only_own_writes: visitors::is_visiting(view),
-        oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
         // Shared keys go first, unless the peer refuses this host's shared writes. The refused
         // writes would then fill every message. A gossiper that is not ready needs the members.
         shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id())

@@ -33,9 +33,6 @@ pub struct Applied {
     pub(crate) source: Option<Source>,
     /// The number of shared keys with a value and no TTL.
     pub(crate) permanent_keys: u64,
-    /// The (version, id hash) at which the most recently written shared keys with a TTL begin. The
-    /// host keeps an older key only if it is among those that expire last.
-    pub(crate) oldest_recent: (u64, ShortId),
     /// A peer that lacks a shared value below this version may have forgotten the value's delete.
     pub(crate) suspect_below: u64,
     /// The write rates of the host before this message, if it has flow control.

@@ -13,7 +13,6 @@ use crate::state::view::View;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::scope::Scope;
-use crate::wire::short::ShortId;
 
 /// A filter on the updates that a peer lacks. Only those that pass go into the answer.
 #[derive(Debug)]
@@ -22,8 +21,6 @@ pub(crate) struct Grant {
     pub(crate) scope: Option<Scope>,
     /// Whether the peer gets only evictions, and the shared writes of this host.
     pub(crate) only_own_writes: bool,
-    /// The peer gets no shared key with a TTL below this (version, short id).
-    pub(crate) oldest_expiring: (u64, ShortId),
     /// Whether shared keys go first if not all updates fit.
     pub(crate) shared_first: bool,
     /// If set, the peer gets no old *perishable* updates, which carry the broadcasts of programs.
@@ -32,18 +29,12 @@ pub(crate) struct Grant {
 
 impl Grant {
     /// Whether the peer may get any of these updates.
-    pub(super) fn allows(
-        &self,
-        view: &View,
-        Missing { short, copy, payload, .. }: &Missing<'_>,
-    ) -> bool {
-        let is_recent = (copy.reached().1, *short) >= self.oldest_expiring
-            || copy.write().is_none_or(|write| write.end_ms == 0);
+    pub(super) fn allows(&self, view: &View, Missing { copy, payload, .. }: &Missing<'_>) -> bool {
         let is_own = || {
             *payload == Payload::HeaderOnly(EVICTED)
                 || copy.write().is_some_and(|write| write.writer == view.id())
         };
-        is_recent && (!self.only_own_writes || is_own())
+        !self.only_own_writes || is_own()
     }
 
     /// Removes the updates of each map that `scope` or `cutoff` excludes. `excerpts` owns the bytes

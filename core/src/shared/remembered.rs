@@ -217,12 +217,6 @@ impl Remembered {
         }
     }
 
-    /// A key with a TTL below this (version, short id) is gossiped only if it is among those that
-    /// expire last.
-    pub(crate) fn oldest_recent(&self) -> (u64, ShortId) {
-        self.oldest(1, self.max).unwrap_or_default()
-    }
-
     /// Returns whether a write would be gossiped rather than forgotten immediately.
     pub(crate) fn would_keep(&self, short: ShortId, retention: Retention) -> bool {
         // Equality counts, because the write may replace the oldest key itself with the same

@@ -96,7 +96,8 @@ pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool
 }
 
 /// Whether to send the flag `lasting`: at its limit on keys with a TTL, this host also keeps those
-/// that expire last. A host that no node runs omits the flag until it has that many shared keys.
+/// that expire last. A peer of 0.1.5 sends those only after this flag. A host that no node runs
+/// omits it until it has that many shared keys.
 pub(crate) fn keeps_lasting(map: SharedRef<'_>) -> bool {
     map.env.is_node() || map.view.len() >= map.env.config.remembered
 }

@@ -102,10 +102,9 @@ impl Pusher {
     }
 
     /// Announces that this end answers *questions*, which ask whether it holds the peer's state.
-    /// The answer is a *receipt*. With `is_required`, pushes need a peer that gives receipts too.
-    pub const fn offer_receipts(&mut self, is_required: bool) {
+    /// The answer is a *receipt*.
+    pub const fn offer_receipts(&mut self) {
         self.offer.gives_receipts = true;
-        self.offer.accepts_pushes = !is_required;
     }
 
     /// Whether both ends have announced that they answer questions.
@@ -170,7 +169,7 @@ impl Pusher {
         self.told.has_more
     }
 
-    /// What the peer has last said about its backlog.
+    /// What the peer has last said about its backlog. Only a node says anything.
     pub const fn peer_backlog(&self) -> Backlog {
         self.peer_backlog
     }

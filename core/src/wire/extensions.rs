@@ -134,10 +134,6 @@ impl Extensions<'_> {
         Rates::read(body(message, tag::RATES)?)
     }
 
-    pub(crate) fn keeps_lasting(message: &Message<'_>) -> bool {
-        body(message, tag::LASTING).is_some()
-    }
-
     pub(crate) fn unheard(message: &Message<'_>) -> Option<Vec<ShortId>> {
         body(message, tag::UNHEARD).map(unheard::read)
     }

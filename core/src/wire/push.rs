@@ -120,6 +120,7 @@ impl Features {
     /// What an end that offers `self` agrees to, if its peer announces `peer`.
     pub(crate) const fn agree(self, peer: Features) -> Self {
         let gives_receipts = self.gives_receipts && peer.gives_receipts;
+        // A command of 0.1.5 that writes offers receipts, but no pushes.
         let accepts_pushes = self.accepts_pushes && peer.accepts_pushes || gives_receipts;
         Features {
             accepts_pushes,

@@ -60,7 +60,7 @@ impl Connection {
             End::Responder(exchange) => exchange.enable_push(host),
         }
         if has_receipts && let Some(pusher) = self.pusher() {
-            pusher.offer_receipts(false);
+            pusher.offer_receipts();
         }
     }
 

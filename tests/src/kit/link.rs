@@ -57,8 +57,8 @@ impl<H: BorrowMut<Host>> Link<H> {
     /// Enables pushes and receipts at both ends.
     pub fn with_receipts(self) -> Self {
         let mut link = self.with_pushes();
-        link.pusher(A).offer_receipts(false);
-        link.pusher(B).offer_receipts(false);
+        link.pusher(A).offer_receipts();
+        link.pusher(B).offer_receipts();
         link
     }
 

@@ -36,7 +36,7 @@ fn the_sections_that_are_cut_leave_room_for_the_longest_required_ones() {
         assert_eq!(Extensions::time(&message), all.time);
         assert_eq!(Extensions::scope(&message).as_ref(), all.scope);
         assert_eq!(Extensions::rates(&message), all.rates);
-        assert!(Extensions::keeps_lasting(&message));
+        assert!(super::body(&message, super::tag::LASTING).is_some());
         assert_eq!(Extensions::unheard(&message).as_ref(), Some(&all.unheard));
         assert!(spare < 100 || Extensions::objections(&message).is_some());
         assert!(spare < 100 || Extensions::ledger(&message).is_some());

@@ -250,7 +250,7 @@ impl Links {
 
     fn add(&mut self, mut link: Link) {
         if let Some(pusher) = link.endpoint.pusher_mut() {
-            pusher.offer_receipts(false);
+            pusher.offer_receipts();
         }
         self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
         self.all.insert(link.id, link);
