@@ -1,5 +1,5 @@
 'use strict'
-// Warnings about unknown options and events. They are no errors, because releases accept them.
+// Warnings about unknown options and events. They are no errors, because 0.1.5 accepts them.
 
 /** The maximum number of warnings in a process. A program may pass data as options by mistake. */
 const MAX_WARNINGS = 100

@@ -208,7 +208,7 @@ fn a_round_is_complete_if_both_the_digest_and_the_delta_are_truncated() {
     let mut link = Link::new([&mut initiator, &mut responder], Rounds::One, Mode::PushPull);
     link.send(A);
     let bytes = link.transmit(B, usize::MAX);
-    // The second release looks only at the digest of this message.
+    // The digest alone must cover all that the delta omits.
     let syn_ack = Message::decode(frames(&bytes)[1]).expect("a valid message");
     let first = syn_ack.digest.and_then(|digest| digest.range()).expect("a partial digest").0;
     assert!(Some(first) <= syn_ack.more.and_then(|more| more.from));

@@ -321,9 +321,9 @@ fn new_files_have_the_owner_of_the_old_one() {
     }
 }
 
-/// The releases lock this file in the same way.
+/// 0.1.5 locks this file in the same way.
 #[test]
-fn the_lock_is_that_of_the_releases() {
+fn the_lock_is_that_of_the_release() {
     let dir = TempDir::new("flock");
     let host = open(&dir.file()).expect("the file opens");
     let lock = fs::File::create(dir.0.join("state.plasmid-lock")).expect("a file");

@@ -52,7 +52,7 @@ fn state_bytes_counts_the_memory_of_every_kind_of_copy() {
     for (name, messages) in messages::copies() {
         for state_bytes in BYTES {
             let limits = Limits { state_bytes, ..unlimited() };
-            // Shared keys count as in all releases, which must agree on what fits. Those
+            // Shared keys count as in 0.1.5, because all hosts must agree on what fits. Those
             // without a TTL take less.
             let percent = if name == "shared keys" { 37 } else { 100 };
             check(name, fill(limits, &messages), state_bytes * percent / 100);
