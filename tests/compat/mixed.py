@@ -47,7 +47,7 @@ def create() -> None:
     shutil.rmtree(TREE, ignore_errors=True)
     shutil.copytree(RELEASE.source / "examples", EXAMPLES)
     for path in EXAMPLES.rglob("*.*"):
-        path.write_text(re.sub('"shop"|"guide"', f'"{CLUSTER}"', path.read_text()))
+        path.write_text(re.sub(r"""(["'])(shop|guide)\1""", rf"\1{CLUSTER}\1", path.read_text()))
     add_rust_workspace()
     install_c_library()
     (TREE / "go").mkdir()

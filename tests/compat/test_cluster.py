@@ -9,7 +9,6 @@ from releases import RELEASE
 from remote import TODAY, Remote
 
 
-
 @pytest.fixture
 def nodes(cluster, secrets):
     with Cluster(cluster, secrets) as nodes:

@@ -202,7 +202,9 @@ def test_the_examples_in_python_pass_mypy():
     flags = ["--config-file=", "--strict", f"--cache-dir={CACHE / 'mypy'}"]
     flags += [f"--exclude=examples/{name}" for name in BROKEN]
     settings = {"MYPYPATH": str(ROOT / "python/python")}
-    assert "Success" in run(sys.executable, "-m", "mypy", *flags, "examples", cwd=TREE, env=settings)
+    assert "Success" in run(
+        sys.executable, "-m", "mypy", *flags, "examples", cwd=TREE, env=settings
+    )
 
 
 @each(["demo/run.py"])

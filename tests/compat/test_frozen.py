@@ -128,5 +128,3 @@ def test_stored_totals_open_whole(release, files, name):
 def test_exported_totals_count_once(release, files):
     with counting(release, "totals.json") as nodes:
         nodes.check_import((files / "totals.json").read_bytes())
-
-

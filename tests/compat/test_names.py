@@ -16,12 +16,23 @@ OTHER_PAGES = ["docs/reference/upgrading.md", "tests/README.md", "benches/README
 
 # The files that define the public names of each language.
 SOURCES = {
-    "Rust": ["core/src/**/*.rs", "plasmid/src/**/*.rs"],
+    "Rust": [
+        "*/src/lib.rs",
+        "*/src/error.rs",
+        "core/src/config.rs",
+        "plasmid/src/options/table.rs",
+    ],
     "C": ["include/plasmid.h"],
     "C++": ["include/plasmid.hpp"],
     "Go": ["go/*.go"],
     "Python": ["python/python/plasmid/**/*.py*"],
     "JavaScript": ["js/lib/*.js"],
+}
+
+# The words that a language has lost, and that the docs show only with another meaning.
+NAMESAKES = {
+    "Rust": {"Options"},
+    "C++": {"gc_version", "message_bytes", "now_ms"},
 }
 
 
@@ -56,7 +67,8 @@ def shown_words() -> set[str]:
 def public_words(root: Path, language: str) -> set[str]:
     """Return the words that look like names of types, constants, options and functions."""
     paths = [path for pattern in SOURCES[language] for path in root.glob(pattern)]
-    paths = [path for path in paths if not re.search(r"test|simulation|pyc$|deprecated", path.name)]
+    private = re.compile(r"test|pyc$|deprecated")
+    paths = [path for path in paths if not private.search(str(path.relative_to(root)))]
     code = re.sub(r"(?ms)^\s*(//.*?$|/\*.*?\*/|# .*?$)", "", "".join(map(Path.read_text, paths)))
     return set(re.findall(r"\b(?:\w+_\w+|\w*[A-Z]\w*)\b", code))
 
@@ -66,13 +78,14 @@ def test_each_other_name_in_the_docs_remains_in_the_source(language):
     """This covers the types, errors, constants and options, which are no operations."""
     old = shown_words() & public_words(RELEASE.source, language)
     assert len(old) > 50
-    assert old - public_words(ROOT, language) == set()
+    assert old - public_words(ROOT, language) == NAMESAKES.get(language, set())
 
 
 def test_the_c_interface_keeps_its_prototypes_constants_and_layouts(tmp_path):
     header = (RELEASE.source / "include/plasmid.h").read_text()
-    # The docs show no name of the header's last section.
-    documented = set(re.findall(r"\w+", header.partition("---- Deprecated names")[0]))
+    # The docs of 0.1.5 show no name of its header's last section.
+    code = re.sub(r"(?s)/\*.*?\*/", "", header.partition("---- Deprecated names")[0])
+    documented = set(re.findall(r"\w+", code))
     old = c_abi.describe(RELEASE.source / "include", tmp_path)
     new = c_abi.describe(ROOT / "include", tmp_path)
     kept = {

@@ -62,9 +62,7 @@ def test_files_and_snapshots_of_random_runs_read_the_same(scratch):
                 found = new.run("stored.read(files, copy)", files=files, copy=copy)
                 check_readings(expected, found)
             except Exception as error:
-                kept = shutil.copytree(
-                    files, CACHE / f"failed/{seed}", dirs_exist_ok=True
-                )
+                kept = shutil.copytree(files, CACHE / f"failed/{seed}", dirs_exist_ok=True)
                 error.add_note(f"SEED={seed} RUNS=1 repeats this run. Its files are in {kept}")
                 raise
             counts.update(features(expected))

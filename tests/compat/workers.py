@@ -46,4 +46,3 @@ class Workers(Cluster):
         assert not list(self.copy.glob("*.damaged"))
         shutil.rmtree(self.copy)
         assert {key.decode(): value.decode() for key, value in items} == self.expected["shared"]
-
