@@ -175,7 +175,7 @@ fn servers(seed: u64, keys: usize) -> Cluster {
     net
 }
 
-search!(other_members_do_not_delay_the_writes_between_good_links, quick: 6, long: 60);
+search!(other_members_do_not_delay_the_writes_between_good_links, quick: 2, long: 60);
 fn other_members_do_not_delay_the_writes_between_good_links(runs: u64) {
     seeds(runs, |seed| {
         let rng = &mut Rng::with_seed(seed);
@@ -235,6 +235,7 @@ fn a_newcomer_loads_the_state_about_once(runs: u64) {
 
 /// The newcomer starts a second pull during the pause.
 #[test]
+#[ignore = "a slow simulation"]
 fn a_newcomer_loads_the_state_once_although_its_source_pauses() {
     seeds(4, |seed| {
         let net = &mut servers(seed, 0);
@@ -256,6 +257,7 @@ fn a_newcomer_loads_the_state_once_although_its_source_pauses() {
 
 /// Its link is too fast to look slow by its round trips, and needs ten seconds for the value.
 #[test]
+#[ignore = "a slow simulation"]
 fn a_long_upload_does_not_keep_its_receiver_from_other_writes() {
     let line = Line { speed: Some(100_000), queue_ms: 50, is_declared: true, ..Line::default() };
     for seed in 0..4 {

@@ -237,6 +237,7 @@ fn a_newcomer_takes_over_the_verdicts_on_the_dead() {
 
 /// Each doubt races with its refutation along the chain. About one run in thirty loses such a race.
 #[test]
+#[ignore = "a slow simulation"]
 fn a_chain_usually_stays_alive_under_loss() {
     run_all(20, &[("runs without a wrong verdict", 0.75)], |seed| {
         let mut net = cluster(seed, 8);

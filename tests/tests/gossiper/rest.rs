@@ -70,7 +70,7 @@ fn expect_verdict(net: &mut Cluster, dead: &[usize], ms: u64) {
     }
 }
 
-search!(a_fleet_behind_nat_comes_to_rest, quick: 6, long: 60);
+search!(a_fleet_behind_nat_comes_to_rest, quick: 2, long: 60);
 fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
     seeds(runs, come_to_rest_behind_nat);
 }
@@ -194,6 +194,7 @@ fn devices_that_write_all_the_time_stop_calling_each_other() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_way_through_nat_that_closes_causes_few_calls_between_servers() {
     const SERVERS: usize = 45;
     let between_servers = |devices| -> usize {
@@ -237,6 +238,7 @@ fn a_device_that_dies_while_it_writes_is_noticed_in_time() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_fleet_comes_to_rest_again_after_its_server_was_away() {
     seeds(9, |seed| {
         let net = &mut fleet(seed, 1, 20, 0);
@@ -305,6 +307,7 @@ fn all_notice_the_deaths_of_hundreds_of_devices() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn devices_that_share_a_network_behind_nat_come_to_rest() {
     let net = &mut cluster(1, 3);
     for at in 3..28 {
@@ -340,6 +343,7 @@ fn a_device_fails_although_its_relay_is_in_a_crash_loop() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_device_fails_in_time_that_wakes_up_just_before_its_death() {
     seeds(10, |seed| {
         let net = &mut fleet(seed, 1, 20, 0);
@@ -364,6 +368,7 @@ fn a_late_answer_delays_a_verdict_by_few_round_trips() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn members_that_were_cut_off_soon_know_who_is_alive() {
     seeds(6, |seed| {
         let rng = &mut Rng::with_seed(seed);

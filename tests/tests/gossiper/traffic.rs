@@ -179,6 +179,7 @@ fn write_beside_a_slow_member(seed: u64, len: usize) -> (usize, u8) {
 const VALUE_LENS: [usize; 3] = [300, 16, 16];
 
 #[test]
+#[ignore = "a slow simulation"]
 fn fast_members_keep_to_the_rate_of_a_slow_one() {
     for seed in 1..=6 {
         let len = VALUE_LENS[seed as usize % 3];

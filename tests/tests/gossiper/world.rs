@@ -55,6 +55,7 @@ fn search(steps: &[Steps], storages: &[Storage], check: fn(&mut World) -> &mut W
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn copies_match_their_owners_through_restarts() {
     let ends: Steps = &[(1, steps::wipe), (1, steps::snapshot), (1, steps::restore)];
     search(&[WRITES, ends], &[Storage::Memory], |world| world.check(Copies::default()));

@@ -90,6 +90,7 @@ mod deep {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn flow_control_works_in_a_star_and_with_slow_or_fast_rounds() {
     check_overload(12, 1200, 4..=60, |all| all.is_star = true);
     check_overload(8, 512, 4..=40, |all| all.period_ms = 20_000);
@@ -112,6 +113,7 @@ fn faults_restarts_and_departures_do_not_change_the_total_rate_for_good() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn the_rates_stay_useful_while_messages_are_late_and_repeated() {
     // The ratio is near its lower bound, so it needs a long sample.
     let before = observe_for(&mut greedy(12), 960);

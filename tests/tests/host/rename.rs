@@ -127,6 +127,7 @@ fn write_everywhere(world: &mut World, value: u64) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn the_process_that_keeps_the_id_is_left_alone() {
     with_seeds(60, |seed| {
         let (mut world, budget) = twins(seed);

@@ -35,6 +35,7 @@ fn add_participants(host: &mut Host, prefix: u8, count: u32) {
 
 /// A hub that knows few participants, and one that knows 10,000, pull one newcomer after the other.
 #[test]
+#[ignore = "a slow simulation"]
 fn every_newcomer_is_pulled_in_one_round() {
     for (known, newcomers) in [(1, 2_000), (10_000, 200)] {
         let mut hub = host(b"hub");
@@ -49,6 +50,7 @@ fn every_newcomer_is_pulled_in_one_round() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn every_newcomer_and_the_hub_know_all_after_one_round() {
     let mut hub = host(b"hub");
     hub.set(b"k", b"v").expect("a small value");

@@ -417,6 +417,7 @@ fn past_a_limit_only_new_totals_are_refused() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_hundred_thousand_totals_need_few_shared_keys_and_leave_nothing_behind() {
     let (mut a, mut b) = (host("a"), host("b"));
     let level = b.memory();
@@ -450,6 +451,7 @@ fn recycle(agent: &mut Host, seconds: u64, ttl: Duration) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn the_state_stays_flat_through_an_hour_of_recycling() {
     let sizes = recycle(&mut host("agent"), 3_600, MINUTE);
     assert!(sizes[3] <= sizes[0] + sizes[0] / 20, "{sizes:?}");
@@ -536,6 +538,7 @@ fn a_share_of_the_first_format_moves_from_an_own_key_into_a_pack() {
 
 /// Small datagrams bring only some packs, so a writer can die while its shares are moving.
 #[test]
+#[ignore = "a slow simulation"]
 fn a_newcomer_gets_all_that_the_survivors_have_counted() {
     const NAMES: usize = 150;
     with_seeds(20, |seed| {

@@ -44,6 +44,7 @@ fn run(seed: u64, others: u16, delay: u64, writes_every: Option<u64>) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn exactly_one_of_two_processes_with_one_id_yields() {
     with_seeds(60, |seed| {
         let mut rng = Rng::with_seed(seed);
@@ -54,6 +55,7 @@ fn exactly_one_of_two_processes_with_one_id_yields() {
 
 /// In a large fleet, a host hardly ever meets its twin. Other hosts report that the twin is alive.
 #[test]
+#[ignore = "a slow simulation"]
 fn a_quiet_twin_in_a_large_fleet_is_not_taken_for_dead() {
     run(1, 150, 10, None);
 }

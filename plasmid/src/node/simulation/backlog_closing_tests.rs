@@ -36,11 +36,13 @@ fn allowance(run: &Run, pairs: usize, further_copies: usize) -> (u64, Duration) 
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_that_close_beside_their_backlog_deliver_it_at_a_bounded_cost() {
     with_seeds(8, close_beside_a_backlog);
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_close_beside_a_backlog_adds_about_half_a_copy_on_average() {
     let copies = (1..=12).map(close_beside_a_backlog).sum::<f64>() / 12.0;
     assert!(copies <= 1.5, "{copies}");
@@ -53,6 +55,7 @@ fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn paused_connections_do_not_time_out_on_a_crowded_link() {
     // Sixty connections list 23,000 keys. Each timeout would start that again.
     assert!(close_beside_a_backlog(5_059) < 8.0);
@@ -86,11 +89,13 @@ fn close_beside_a_backlog(seed: u64) -> f64 {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn any_node_can_close_beside_any_backlog() {
     with_seeds(8, close_any_node);
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn paused_rounds_do_not_resume_together() {
     // The first gateway closes, and a node behind the link then has six full rounds.
     let copies = close_any_node(2_020);
@@ -98,6 +103,7 @@ fn paused_rounds_do_not_resume_together() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_node_that_closes_beside_a_download_does_not_fetch_it_from_each_peer() {
     let run = Run::new(Life { per_machine: 2, load: 0.0, burst: 12 * SECOND, ..BRANCH }, 1);
     let closer = run.readers[0];
@@ -230,6 +236,7 @@ fn a_closing_node_that_was_paused_goes_on_with_its_upload() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
     with_seeds(4, |seed| {
         let kind = [Kind::Shared, Kind::Broadcast][seed as usize % 2];

@@ -180,6 +180,7 @@ fn the_command_waits_for_a_slow_disk_and_hears_of_a_full_one() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn all_members_of_a_large_cluster_confirm_to_the_command() {
     let mut cluster = cluster(80, |it| it.nodes[70..].iter_mut().for_each(|node| node.port = None));
     let (result, time) = command(&mut cluster, "sale", 8, true);

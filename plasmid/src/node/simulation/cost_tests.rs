@@ -68,6 +68,7 @@ fn a_value_that_exceeds_a_push_crosses_the_link_once() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn any_link_carries_each_change_once_and_as_fast_as_it_can() {
     with_seeds(10, |seed| check_burst(Life::random(seed), seed));
 }
@@ -81,6 +82,7 @@ fn crowded(seed: u64) -> Life {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn any_crowded_link_carries_each_change_once() {
     with_seeds(4, |seed| {
         let life = crowded(seed);
@@ -307,6 +309,7 @@ fn a_node_is_behind_until_a_long_round_has_ended() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn both_sites_are_behind_while_they_exchange_the_writes_of_a_partition() {
     with_seeds(4, |seed| {
         let life = Life { centre: 3, office: 2, has_zones: true, rate: 250_000, ..BRANCH };

@@ -10,7 +10,7 @@ fn search(seed: u64) {
 
 #[test]
 fn deployments_give_only_true_answers() {
-    with_seeds(10, search);
+    with_seeds(3, search);
 }
 
 #[test]

@@ -43,6 +43,7 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize) -> Cluster {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn ten_nodes_survive_all_faults() {
     with_seeds(8, |seed| survive(converged_cluster(10, seed), 5, 10));
 }
@@ -60,6 +61,7 @@ fn a_hundred_nodes_survive_all_faults() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_that_share_machines_survive_all_faults() {
     with_seeds(2, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10));
 }
@@ -79,6 +81,7 @@ fn nodes_survive_all_faults_without_pushes() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_seed_reproduces_a_run() {
     let run = |seed| survive(converged_cluster(12, seed), 6, 5).record.fingerprint;
     assert_eq!(run(1), run(1));

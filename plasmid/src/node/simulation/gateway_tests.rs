@@ -88,6 +88,7 @@ fn a_new_machine_gets_past_a_frozen_process_on_the_first_port_of_its_seed() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn only_the_first_stall_of_a_gateway_delays_anything() {
     with_seeds(1, |seed| {
         for (stall, calm) in [(350, 1), (2_000, 1), (6_000, 2), (1_000, 120)] {

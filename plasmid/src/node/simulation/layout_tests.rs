@@ -17,6 +17,7 @@ fn check_healthy(cluster: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_behind_nat_are_full_members() {
     for count in [6, 40] {
         let mut cluster = Cluster::new(count, 1, 1);

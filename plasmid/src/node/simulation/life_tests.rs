@@ -23,11 +23,13 @@ fn holds_in_every_life<O: Oracle + Default + 'static>() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn own_keys_hold_in_every_life() {
     holds_in_every_life::<OwnKeys>();
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn shared_keys_hold_in_every_life() {
     holds_in_every_life::<SharedKeys>();
 }
@@ -92,11 +94,13 @@ fn a_peer_confirms_a_forgotten_delete_only_when_it_has_given_up_the_value() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn messages_hold_in_every_life() {
     holds_in_every_life::<Broadcasts>();
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn totals_hold_in_every_life() {
     holds_in_every_life::<Adds>();
 }

@@ -10,7 +10,7 @@ fn search(size: usize, seed: u64) {
 
 #[test]
 fn fleets_keep_all_rules_about_the_states_of_members() {
-    with_seeds(10, |seed| search(draw_size(seed), seed));
+    with_seeds(3, |seed| search(draw_size(seed), seed));
 }
 
 #[test]
@@ -20,6 +20,7 @@ fn many_fleets_keep_all_rules_about_the_states_of_members() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn fleets_with_rare_events_keep_the_rules() {
     for (seed, rule) in [
         (3376, "a deaf or isolated member with a long timeout keeps the rules"),

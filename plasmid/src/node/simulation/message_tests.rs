@@ -249,6 +249,7 @@ impl Chat {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_message_arrives_once_and_in_order_or_is_a_gap_under_all_faults() {
     with_seeds(3, |seed| {
         let mut cluster = Cluster::new(9, [1, 3][seed as usize % 2], seed).settle();

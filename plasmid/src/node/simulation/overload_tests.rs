@@ -32,6 +32,7 @@ fn check_calm(mut cluster: Cluster, seconds: u32, limit: usize) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_that_start_together_on_a_slow_machine_calm_down_and_report_nobody() {
     with_seeds(1, |seed| {
         check_calm(crowd(100, 400, true, seed), 20, 1_200);

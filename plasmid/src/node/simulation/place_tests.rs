@@ -86,6 +86,7 @@ fn check_idle(cluster: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn an_idle_node_costs_about_the_same_at_any_size() {
     for machines in [1, 10] {
         check_idle(&mut start(plan(machines, 10, 3, 1).seeded_by(&[0])));
@@ -93,6 +94,7 @@ fn an_idle_node_costs_about_the_same_at_any_size() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn the_connections_of_a_machine_do_not_grow_with_the_workers() {
     for workers in [2, 18] {
         let cluster = start(plan(4, workers, 1, 1));
@@ -157,6 +159,7 @@ fn servers_that_have_restarted_relay_for_older_nodes_behind_nat() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_star_and_a_chain_of_sites_get_pushes() {
     let star: fn(usize, usize) -> bool = |a, b| a == 3 || b == 3;
     let chain = |a: usize, b: usize| (a * 2 % 5).abs_diff(b * 2 % 5) == 1;
@@ -316,6 +319,7 @@ fn each_listener_adds_capacity_and_nobody_keeps_calling() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_full_listener_makes_room_for_a_new_one_so_that_no_change_takes_a_detour() {
     with_seeds(2, |seed| {
         let mut cluster = plan(3 + 23, 1, 1, seed);

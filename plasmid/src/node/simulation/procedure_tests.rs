@@ -117,6 +117,7 @@ fn run(site: &mut Site, (name, procedure): (&str, Procedure), order: Order) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn every_procedure_keeps_all_keys_in_both_orders() {
     for (order, seed) in ORDERS.into_iter().zip(1..) {
         let mut site = small_site(seed);

@@ -44,6 +44,7 @@ fn check(cluster: &mut Cluster, rate: u32, seconds: u32, hops: u32, copies: f64)
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
     for count in [2, 10, 32] {
         let mut cluster = new_cluster(count, |_| {});
@@ -65,6 +66,7 @@ fn a_large_cluster_delivers_in_three_hops() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_that_cannot_be_connected_to_get_pushes_too() {
     for (count, hops) in [(10, 3), (70, 5)] {
         let mut cluster = new_cluster(count, |cluster| {
@@ -79,6 +81,7 @@ fn nodes_that_cannot_be_connected_to_get_pushes_too() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_frozen_node_delays_nobody_in_a_small_cluster() {
     let mut cluster = new_cluster(10, |_| {});
     cluster.pause(9, 20 * SECOND);
@@ -143,6 +146,7 @@ fn flood(cluster: &mut Cluster, seconds: u32) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_flood_keeps_the_connections_open() {
     let mut cluster = new_cluster(3, |_| {});
     cluster.advance(80 * SECOND);

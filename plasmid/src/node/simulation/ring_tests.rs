@@ -125,6 +125,7 @@ fn a_shortage_of_descriptors_delays_nobody_and_all_report_it_until_it_passes() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_ready() {
     with_seeds(8, read_while_nodes_start);
 }
@@ -336,6 +337,7 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_batch_that_fits_into_no_push_arrives_at_once_by_rounds() {
     let mut cluster = machine(40, 1, |_| {});
     for writer in [0, 39] {

@@ -27,6 +27,7 @@ fn search(storage: Storage) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_data_directory_keeps_its_promises() {
     search(Storage::Directory);
 }
@@ -37,6 +38,7 @@ fn a_data_directory_brings_back_no_key_whose_delete_is_forgotten() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_state_file_keeps_its_promises() {
     search(Storage::StateFile);
 }

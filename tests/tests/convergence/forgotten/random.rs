@@ -46,6 +46,7 @@ struct Run {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn no_deleted_key_returns_and_no_live_key_is_set_aside() {
     run_all(150, &[("values set aside", 0.5), ("live values", 1.0)], |seed| {
         let mut run = Run::new(seed);
