@@ -147,9 +147,6 @@ impl DataDir {
         }
         // A process of an old release can start after this one, and nothing can refuse it.
         syncer.keeps_names = !merge.has_old_release;
-        if merge.has_old_release {
-            merge.findings.problems.push(old_release::error(&self.place).to_string());
-        }
         self.take_over(&syncer, &mut merge, host)?;
         let slot = self.saving().slot.as_ref().map(|it| (it.note, it.is_gone(&self.place)));
         match slot {

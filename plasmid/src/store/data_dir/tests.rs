@@ -387,8 +387,25 @@ fn a_short_claim_of_an_old_file_causes_no_refusal() {
     std::fs::remove_dir_all(path).expect("a directory");
 }
 
+/// The claims stand for a worker that takes the old file over, and waits for a slow disk meanwhile.
 #[test]
-fn an_old_release_that_starts_later_is_a_problem_and_sees_no_name_used_again() {
+fn a_long_claim_of_an_old_file_causes_no_refusal_if_a_newer_process_runs() {
+    for suffix in [".new", ".keys"] {
+        let disk = FakeDisk::default();
+        drop(Worker::start(&disk, 1));
+        let mut own = first_file(&disk);
+        own.path = own.path.to_string_lossy().replace(".keys", &format!("-own{suffix}")).into();
+        let old = file_of_old_release();
+        let _claims = [old, own].map(|file| {
+            disk.restore(&file);
+            disk.claim(&file.path).expect("a free file")
+        });
+        assert_eq!(Vec::from_iter(Worker::start(&disk, 2).keys().into_keys()), [b"old"]);
+    }
+}
+
+#[test]
+fn an_old_release_that_starts_later_sees_no_name_used_again() {
     let disk = FakeDisk::default();
     let worker = Worker::start(&disk, 1);
     let first = first_file(&disk).path;
@@ -396,7 +413,7 @@ fn an_old_release_that_starts_later_is_a_problem_and_sees_no_name_used_again() {
     disk.restore(&old);
     let claim = disk.claim(&old.path).expect("a free file");
     (0..4).for_each(|_| worker.set("page", 100_000));
-    assert_eq!(worker.maintain().problems, [OLD_RELEASE]);
+    assert_eq!(worker.maintain().problems, [""; 0]);
     assert!(disk.stat(&first).is_err());
 
     drop(claim);
