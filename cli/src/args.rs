@@ -111,7 +111,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         quorum: Quorum,
     },
-    /// List the members with their states, addresses, machines and zones
+    /// List the members with their states, addresses, machines, zones and versions
     Members {
         /// Only the members in this state
         #[arg(long, value_parser = ["alive", "suspect", "failed", "stopped"])]

@@ -83,8 +83,8 @@ pub struct Member {
     /// The addresses at which the member accepts connections, in order of preference. Empty if it
     /// does not listen.
     pub addresses: Vec<SocketAddr>,
-    /// The version of plasmid that the member runs, such as `0.2.0`. Nodes and gossipers publish
-    /// it. `None` for other hosts, and for members of 0.1.5.
+    /// The version of plasmid that the member's last node or gossiper has published, such as
+    /// `0.2.0`. `None` if it has had neither, and for members of 0.1.5.
     pub version: Option<String>,
 }
 

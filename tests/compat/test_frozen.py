@@ -121,6 +121,7 @@ def test_stored_totals_open_whole(release, files, name):
             nodes.join("keeper", TODAY, **{option: str(files / name / "store")})
             nodes.check_totals()
             nodes.add("keeper")
+            nodes.clear("keeper")
             nodes.end("keeper", ending)
 
 

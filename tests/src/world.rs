@@ -31,8 +31,7 @@ use std::ops::{Index, IndexMut, Range};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::ReaderId;
-use plasmid_core::{Answer, Error, Host, Message, View};
+use plasmid_core::{Answer, Error, Host, Message, ReaderId, View};
 
 pub use call::{Call, Map, Op, map_of};
 pub use host::AnyHost;

@@ -189,16 +189,15 @@ fn check_members(
 fn check_versions(live: &[Member], findings: &mut Findings) {
     let mut counts = BTreeMap::new();
     for member in live {
-        if let Some(version) = &member.version {
-            *counts.entry(version).or_insert(0) += 1;
-        } else {
-            let text = format!("{} does not publish its version", quoted(&member.id));
-            findings.add(State::Unknown, "version", text);
-        }
+        *counts.entry(&member.version).or_insert(0) += 1;
     }
     for (version, members) in counts {
-        let text = format!("plasmid {version} runs at {}", count(members, "member"));
-        findings.add(State::Ok, "version", text);
+        let members = count(members, "member");
+        let (state, text) = match version {
+            Some(version) => (State::Ok, format!("plasmid {version} runs at {members}")),
+            None => (State::Unknown, format!("no version is known of {members}")),
+        };
+        findings.add(state, "version", text);
     }
 }
 

@@ -118,7 +118,7 @@ impl fmt::Display for Card {
             0 => writeln!(f, " {}", self.timeout_ms)?,
             rate => writeln!(f, " {} {rate}", self.timeout_ms)?,
         }
-        // A host writes only its own card.
+        // A host writes only its own card, so the version is always that of this library.
         writeln!(f, "version {}", env!("CARGO_PKG_VERSION"))?;
         if self.is_stopped {
             return writeln!(f, "stopped");

@@ -123,8 +123,8 @@ impl fmt::Display for SecretError {
             Cause::Length(len) => write!(f, "has a length of {len}: {copy}"),
             Cause::NotText(len) => write!(
                 f,
-                "has {len} bytes, and is not text in UTF-8, nor in UTF-16 with a byte order mark: \
-                 save it as UTF-8, or {copy}"
+                "has a length of {len}, and is not text in UTF-8, nor in UTF-16 with a byte order \
+                 mark: save it as UTF-8, or {copy}"
             ),
             Cause::Unusable => write!(f, "is refused by the cipher: {copy}"),
         }

@@ -3,8 +3,7 @@
 use std::time::Duration;
 use std::vec;
 
-use plasmid_core::Message;
-use plasmid_core::ReaderId;
+use plasmid_core::{Message, ReaderId};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::ReaderId;
-use plasmid_core::{Config, Host, Limits, MemberState, MessageKind, Process};
+use plasmid_core::{Config, Host, Limits, MemberState, MessageKind, Process, ReaderId};
 
 use crate::fuzz::choices::Choices;
 use crate::fuzz::grammar::Grammar;

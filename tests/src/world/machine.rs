@@ -3,8 +3,7 @@
 use std::mem;
 
 use plasmid::DurableState;
-use plasmid_core::ReaderId;
-use plasmid_core::{Config, Gossiper, Host, Limits, Process, persist};
+use plasmid_core::{Config, Gossiper, Host, Limits, Process, ReaderId, persist};
 
 use super::{AnyHost, Call, Event, World};
 use crate::disk::SimDisk;

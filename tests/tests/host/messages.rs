@@ -3,8 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::ReaderId;
-use plasmid_core::{Change, Config, Filter, Host, MemberState, MessageKind};
+use plasmid_core::{Change, Config, Filter, Host, MemberState, MessageKind, ReaderId};
 use plasmid_tests::kit::{self, gossip, process, sync};
 
 const ALL: usize = 64 << 20;

@@ -48,7 +48,8 @@ fn any_other_input_gets_its_cause() {
         assert!(error.contains(cause), "{text:?}: {error}");
     }
     let unmarked = Vec::from_iter(HEX.encode_utf16().flat_map(u16::to_le_bytes));
-    for (bytes, cause) in [(&unmarked[..], "byte order mark"), (&[0xe0; 33], "has 33 bytes")] {
+    for (bytes, cause) in [(&unmarked[..], "byte order mark"), (&[0xe0; 33], "has a length of 33")]
+    {
         let error = Secret::parse(bytes).expect_err(cause).to_string();
         assert!(error.contains(cause), "{error}");
     }

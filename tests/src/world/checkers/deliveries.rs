@@ -3,8 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plasmid_core::ReaderId;
-use plasmid_core::{Host, Message, MessageKind};
+use plasmid_core::{Host, Message, MessageKind, ReaderId};
 
 use crate::world::host::own;
 use crate::world::messages::{LABEL_LEN, LABEL_START};
