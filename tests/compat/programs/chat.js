@@ -23,7 +23,8 @@ async function start(t, directory) {
   t.after(() => server.kill('SIGKILL'))
   const exit = once(server, 'exit')
   const [port] = await once(server, 'message')
-  const client = io(`http://localhost:${port}`, { transports: ['websocket'], reconnection: false })
+  const options = { transports: ['websocket'], reconnection: false, ackTimeout: 60_000 }
+  const client = io(`http://localhost:${port}`, options)
   t.after(() => client.close())
   const lines = []
   client.on('line', (line) => lines.push(line))
