@@ -45,7 +45,10 @@ fn a_member_without_a_valid_version_shows_as_unknown() {
     let table = cluster.run("members").ok();
     assert!(table.lines().all(|line| line.split('\t').count() == 3), "{table}");
     let findings = cluster.run("doctor").ok();
-    assert!(findings.contains("unknown\tversion\tno version is known of 1 member\n"));
+    assert!(
+        findings.contains("unknown\tversion\tno version is known of 2 members\n"),
+        "{findings}"
+    );
 }
 
 #[test]
