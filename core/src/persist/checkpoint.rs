@@ -24,6 +24,7 @@ pub struct Checkpoint {
     nonces: Vec<u64>,
     untimed_above: Option<u64>,
     is_relaxed: bool,
+    has_ended: bool,
 }
 
 impl Checkpoint {
@@ -40,7 +41,9 @@ impl Checkpoint {
             is_relaxed = true;
             queue.on_checkpoint();
         }
-        Checkpoint { view, nonces, untimed_above: host.data.state.env.untimed_above, is_relaxed }
+        let untimed_above = host.data.state.env.untimed_above;
+        let has_ended = host.data.sinks.queue.as_ref().is_some_and(|queue| queue.has_ended());
+        Checkpoint { view, nonces, untimed_above, is_relaxed, has_ended }
     }
 
     /// Returns the approximate size of a checkpoint of the host now, in bytes.
@@ -50,7 +53,7 @@ impl Checkpoint {
 
     /// Encodes the checkpoint. Each item is a chunk of one or more whole records.
     pub fn records(&self) -> impl Iterator<Item = Vec<u8>> {
-        let Checkpoint { view, nonces, untimed_above, is_relaxed } = self;
+        let Checkpoint { view, nonces, untimed_above, is_relaxed, has_ended } = self;
         let mut next = Vec::new();
         for nonce in nonces {
             let cluster = view.env.cluster;
@@ -69,8 +72,11 @@ impl Checkpoint {
             put_deadlines(&mut next, &view.copies.expiry);
         }
         let mut others = view.all_others();
-        let mut ledger = Vec::new();
-        put_ledger(&mut ledger, view, None);
+        let mut last = Vec::new();
+        put_ledger(&mut last, view, None);
+        if *has_ended {
+            Record::End.put(&mut last);
+        }
         let copies = core::iter::from_fn(move || {
             while next.len() < CHUNK_LEN
                 && let Some((_, copy)) = others.next()
@@ -79,7 +85,7 @@ impl Checkpoint {
             }
             (!next.is_empty()).then(|| core::mem::take(&mut next))
         });
-        copies.chain((!ledger.is_empty()).then_some(ledger))
+        copies.chain((!last.is_empty()).then_some(last))
     }
 }
 

@@ -39,6 +39,11 @@ impl UnsavedQueue {
         self.is_starting
     }
 
+    /// Whether the record of a clean shutdown has been queued.
+    pub(crate) const fn has_ended(&self) -> bool {
+        self.has_ended
+    }
+
     /// The number of changes queued so far.
     pub(crate) const fn made(&self) -> u64 {
         self.made

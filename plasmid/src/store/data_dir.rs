@@ -166,6 +166,11 @@ impl DataDir {
         if has_written || self.space().is_some() {
             result = self.sync(&syncer, 0, host).map(drop);
         }
+        // A reader notices a missing end only in the keys with which a file starts. Everything is
+        // stored already, so a failure loses nothing.
+        if result.is_ok() && self.saving().file.as_ref().is_some_and(OwnFile::has_appends) {
+            let _ = self.replace(&syncer, 0, host);
+        }
         syncer.is_closed = true;
         let mut saving = std::mem::take(&mut *self.saving());
         if let (Some(slot), Ok(())) = (&mut saving.slot, &result) {

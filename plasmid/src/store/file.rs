@@ -20,18 +20,18 @@
 //! when the frame was written. The file is damaged if the `synced` of any later frame lies beyond
 //! the start of the first invalid frame.
 //!
-//! Damage to the last frame cannot be detected in this way, so the file then looks like an older
-//! backup. The host starts a new generation when it finds that a peer has updates that the file
-//! lacks.
+//! A missing end cannot be detected in this way, so a host that closes leaves only a checkpoint.
+//! The file of a killed host looks like an older backup if it loses its end. The host starts a new
+//! generation when it finds that a peer has updates that the file lacks.
 //!
 //! A failed write is like a torn one, so the next frame simply takes its place. After a failed
 //! sync, the kernel may have dropped bytes that it still shows to readers, and a second sync would
 //! report success. Such a file is never appended to again. It can only be replaced.
 //!
-//! | Format | Release | Records |
-//! |---|---|---|
-//! | 1 | The first | Own keys, deadlines, the clock, and copies of other participants |
-//! | 2 | The second | Also shared keys, cards, and changes of the host's id |
+//! | Format | Records |
+//! |---|---|
+//! | 1 | Own keys, deadlines, the clock, and copies of other participants |
+//! | 2 | Also shared keys, cards, and changes of the host's id |
 //!
 //! Both formats have the same header and frames, and every record of format 1 means the same in
 //! format 2. So one reader serves both.

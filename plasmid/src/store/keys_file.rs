@@ -8,8 +8,9 @@
 //! Numbers are little-endian. The records are those of `plasmid_core::persist::all_shared`. Each
 //! frame is valid by itself, so damage costs only the frames that it touches.
 //!
-//! Two empty frames enclose the keys with which a file starts. So a copy that ends between them is
-//! known to be incomplete. The files of 0.1.2 and older have no empty frames.
+//! Two empty frames enclose the keys with which a file starts. So a copy that ends before the
+//! second is known to be incomplete. A process that closes leaves a file that ends with the second.
+//! The files of 0.1.2 and older have no empty frames.
 
 use std::io::{self, Read};
 
@@ -104,7 +105,7 @@ impl<R: Read> Frames<R> {
                 }
             }
         }
-        if empty_frames == 1 {
+        if empty_frames == 1 || self.at == header().len() {
             self.damaged_at.get_or_insert(self.at);
         }
         Ok(self.at)
@@ -165,12 +166,13 @@ mod tests {
     }
 
     #[test]
-    fn an_incomplete_last_frame_is_no_damage() {
+    fn an_incomplete_last_frame_is_no_damage_unless_it_is_the_first() {
         let bytes = file();
+        let first_end = header().len() + frame(RECORDS[0]).len();
         for len in header().len()..bytes.len() {
             let contents = read(&bytes[..len]).expect("format 1");
             assert!(contents.records.len() < 3 && RECORDS.starts_with(&contents.records));
-            assert_eq!(contents.damaged_at, None, "{len}");
+            assert_eq!(contents.damaged_at.is_some(), len < first_end, "{len}");
         }
     }
 

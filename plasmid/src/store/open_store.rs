@@ -187,7 +187,12 @@ impl Store {
         };
         let result = end();
         match &result {
-            Ok(()) => self.drop_file(Error::Closed),
+            Ok(()) => {
+                // A reader notices a missing end only in a checkpoint. Everything is stored
+                // already, so a failure loses nothing.
+                let _ = self.replace(host);
+                self.drop_file(Error::Closed);
+            }
             Err(Error::Forked | Error::Closed) => {}
             Err(error) => self.disable(host, error.clone()),
         }

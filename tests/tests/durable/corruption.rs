@@ -10,7 +10,7 @@ use plasmid_tests::disk::SimDisk;
 use plasmid_tests::dump::Dump;
 use plasmid_tests::fuzz::file::frame;
 use plasmid_tests::kit::process;
-use plasmid_tests::seeds::{first_seed, number};
+use plasmid_tests::seeds::{first_seed, number, with_seeds};
 
 use crate::durable::common::{Update, in_memory, kill, meet};
 
@@ -163,6 +163,43 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
     }
     println!("{refused} refused, {opened} opened");
     assert!(refused > files / 6 && opened > files / 30);
+}
+
+#[test]
+fn a_closed_file_with_random_damage_is_refused_or_has_all_that_was_written() {
+    with_seeds(100, |seed| {
+        let mut rng = Rng::with_seed(seed);
+        let disk = SimDisk::default();
+        let state = DurableState::on(disk.clone()).with_process(process(7, 1));
+        let state = if rng.bool() { state.relaxed() } else { state };
+        let host = Host::open("owner", Config::default(), state).expect("a new file");
+        host.tick_at(Duration::from_secs(1_000_000)).expect("the disk works");
+        let count = rng.u32(1..400);
+        for key in (0..count).map(u32::to_be_bytes) {
+            host.set(key, "own").expect("within the limits");
+            host.shared().set(key, "shared").expect("within the limits");
+        }
+        let generation = host.read(|host| host.generation());
+        host.close().expect("the disk works");
+
+        let whole = disk.contents().expect("a file");
+        let mut damaged = whole.clone();
+        mutate(&mut rng, &mut damaged);
+        let cut = whole[..rng.usize(..whole.len())].to_vec();
+        for bytes in [whole.clone(), damaged, cut] {
+            let disk = SimDisk::default();
+            disk.put(bytes.clone());
+            let Ok(host) = open(&disk, 2) else {
+                assert!(bytes != whole && disk.contents() == Some(bytes));
+                continue;
+            };
+            assert_eq!(host.read(|host| host.generation()), generation);
+            for key in (0..count).map(u32::to_be_bytes) {
+                assert_eq!(host.get(key), Ok(Some(b"own".into())));
+                assert_eq!(host.shared().get(key), Ok(Some(b"shared".into())));
+            }
+        }
+    });
 }
 
 /// The checksums are correct, but the records are damaged. A bug in this library or an attacker

@@ -1,11 +1,17 @@
 //! Restarts without disk faults, but with every kind of state: partial copies, TTLs, departures,
 //! evictions and copies at their size limit.
 
-use plasmid::{Config, Status};
+use std::time::Duration;
+
+use plasmid::{Config, Limits, Status};
 use plasmid_core::Host;
+use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::process;
 use plasmid_tests::seeds::run_all;
 use plasmid_tests::world::checkers::Restarts;
 use plasmid_tests::world::{Schedule, Spec, Step, Storage, World, pick, random_config, steps};
+
+use crate::durable::common::{in_memory, kill, meet, open_with, status};
 
 /// The host with the file. The other four hosts are in memory.
 const STORED: usize = 0;
@@ -75,4 +81,27 @@ fn rejoin(world: &mut World, at: usize) {
     if view.participant(view.id()).is_some_and(|own| own.status() != Status::Present) {
         steps::renew(world, at);
     }
+}
+
+/// A member is evicted, forgotten and met again between two writes of the copies. So the file has
+/// new entries of a copy that the eviction has removed.
+#[test]
+fn a_killed_host_leaves_out_the_later_entries_of_a_forgotten_copy() {
+    let config =
+        Config { limits: Limits { departed: 0, ..Limits::default() }, ..Config::default() };
+    let disk = SimDisk::default();
+    let host = open_with(&disk, 1, config.clone());
+    let member = in_memory("x", process(9, 2), Config::default());
+    let relay = in_memory("z", process(19, 3), Config::default());
+    member.set("k", "v").expect("within the limits");
+    meet(&member, &host, 4096);
+    host.tick_at(Duration::from_secs(1000)).expect("the disk works");
+    host.evict("x").expect("a known participant");
+    member.set("k", "w").expect("within the limits");
+    meet(&member, &relay, 4096);
+    meet(&host, &relay, 4096);
+    assert_eq!(host.get_from("x", "k"), Ok(Some(b"w".into())));
+    host.tick_at(Duration::from_secs(1010)).expect("the disk works");
+    kill(&disk, host);
+    assert_eq!(status(&open_with(&disk, 4, config), b"x"), None);
 }

@@ -94,7 +94,10 @@ fn one_sync_stores_the_changes_of_many_threads() {
     });
     assert_eq!(received(), Some(b"v".to_vec()));
     assert!(started_syncs.try_recv().is_err(), "there was one more sync");
-    resume.send(()).expect("a disk");
+    // Closing the file takes two syncs.
+    for _ in 0..2 {
+        resume.send(()).expect("a disk");
+    }
     host.close().expect("the disk works");
 }
 

@@ -39,6 +39,8 @@ pub(super) struct OwnFile {
     last_write: Option<(ShortId, u64)>,
     space: Space,
     is_synced: bool,
+    /// The length of the header and of the keys with which the file starts.
+    start_len: u64,
 }
 
 impl OwnFile {
@@ -69,6 +71,7 @@ impl OwnFile {
             last_write: None,
             space: Space::new(keys),
             is_synced: true,
+            start_len: 0,
         };
         if place.list_with(&[KEYS])?.is_empty() {
             new.file.sync_names_above(&place.path).map_err(failed)?;
@@ -84,6 +87,7 @@ impl OwnFile {
             self.write(&keys_file::frame(&records))?;
         }
         self.write(&keys_file::frame(&[]))?;
+        self.start_len = self.space.len;
         self.file.sync()
     }
 
@@ -165,6 +169,11 @@ impl OwnFile {
     pub(super) fn take_unsynced(&mut self) -> Option<Arc<dyn OpenFile>> {
         let was_synced = std::mem::replace(&mut self.is_synced, true);
         if was_synced { None } else { Some(self.file.clone()) }
+    }
+
+    /// Whether changes follow the keys with which the file starts.
+    pub(super) const fn has_appends(&self) -> bool {
+        self.space.len > self.start_len
     }
 
     /// Ends all appends to this file.

@@ -315,6 +315,27 @@ fn a_copy_that_ends_within_its_first_keys_says_so() {
 }
 
 #[test]
+fn the_file_of_a_closed_worker_is_kept_as_damaged_wherever_it_is_cut() {
+    let disk = FakeDisk::default();
+    let worker = Worker::start(&disk, 1);
+    (0..5).for_each(|key| worker.set([key], 2));
+    worker.host.close().expect("a working disk");
+    let whole = first_file(&disk);
+    for len in 0..=whole.bytes.len() {
+        let disk = FakeDisk::default();
+        let bytes = whole.bytes[..len].to_vec();
+        disk.restore(&SavedFile { path: whole.path.clone(), bytes: bytes.clone(), modified: None });
+        let worker = Worker::start(&disk, 2);
+        if len == whole.bytes.len() {
+            assert_eq!((worker.keys().len(), worker.findings.warnings.len()), (5, 0));
+        } else {
+            assert_eq!(worker.findings.warnings.len(), 1, "{len}");
+            assert!(disk.backup().iter().any(|file| file.bytes == bytes), "{len}");
+        }
+    }
+}
+
+#[test]
 fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() {
     for closes in [false, true] {
         let disk = FakeDisk::default();
