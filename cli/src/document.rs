@@ -3,7 +3,7 @@
 //! ```json
 //! {
 //!   "sale": "on",
-//!   "banner": {"ttl_ms":30000,"value":"Back soon"},
+//!   "banner": {"value":"Back soon","ttl_ms":30000,"end_ms":1800000030000},
 //!   "base64:/w==": {"key_base64":"/w==","value_base64":"AP8="}
 //! }
 //! ```
@@ -42,13 +42,13 @@ pub(crate) fn print(out: &mut Output, entries: &[Entry]) -> Result {
     out.line("}")
 }
 
-fn field(Entry { key, value, ttl_ms }: &Entry) -> (String, Value) {
-    if let (Ok(key), Ok(value), None) = (str::from_utf8(key), str::from_utf8(value), ttl_ms) {
+fn field(Entry { key, value, ttl }: &Entry) -> (String, Value) {
+    if let (Ok(key), Ok(value), None) = (str::from_utf8(key), str::from_utf8(value), ttl) {
         return (key.to_owned(), value.into());
     }
     let mut details = text::object([("value", &**value)]);
-    if let Some(ttl_ms) = ttl_ms {
-        details["ttl_ms"] = (*ttl_ms).into();
+    if let Some(ttl) = ttl {
+        ttl.put(&mut details);
     }
     let name = str::from_utf8(key).map(str::to_owned).unwrap_or_else(|_| {
         details["key_base64"] = text::base64(key).into();

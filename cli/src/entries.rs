@@ -2,6 +2,7 @@
 
 use plasmid::core::internal::SharedWrite;
 use plasmid::{Participant, Status, View};
+use serde_json::Value;
 
 use crate::failure::{Code, Failure, Result};
 use crate::text::{now_ms, quoted};
@@ -11,18 +12,43 @@ use crate::text::{now_ms, quoted};
 pub(crate) struct Entry {
     pub(crate) key: Vec<u8>,
     pub(crate) value: Vec<u8>,
-    /// The time that is left until the key expires.
-    pub(crate) ttl_ms: Option<u64>,
+    pub(crate) ttl: Option<Ttl>,
+}
+
+/// When a key expires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ttl {
+    /// This many milliseconds after it is written.
+    After(u64),
+    /// At this time, in milliseconds since 1970.
+    At(u64),
+}
+
+impl Ttl {
+    /// The time that is left. It is at least 1, because no key can be written with a TTL of 0.
+    pub(crate) fn left_ms(self) -> u64 {
+        match self {
+            Ttl::After(ms) => ms,
+            Ttl::At(end_ms) => end_ms.saturating_sub(now_ms()).max(1),
+        }
+    }
+
+    /// Adds the fields `ttl_ms` and `end_ms` to a JSON object.
+    pub(crate) fn put(self, object: &mut Value) {
+        object["ttl_ms"] = self.left_ms().into();
+        if let Ttl::At(end_ms) = self {
+            object["end_ms"] = end_ms.into();
+        }
+    }
 }
 
 /// Returns the entry of a write, unless it is a delete or has expired.
 fn entry_of(write: SharedWrite<'_>, now_ms: u64) -> Option<Entry> {
-    let ttl_ms = write.end_ms.map(|end_ms| end_ms.saturating_sub(now_ms));
-    if ttl_ms == Some(0) {
+    if write.end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
         return None;
     }
     let value = write.value?;
-    Some(Entry { key: write.key.to_vec(), value: value.to_vec(), ttl_ms })
+    Some(Entry { key: write.key.to_vec(), value: value.to_vec(), ttl: write.end_ms.map(Ttl::At) })
 }
 
 pub(crate) fn member<'a>(view: &'a View, id: &[u8]) -> Result<Participant<'a>> {
@@ -36,7 +62,7 @@ pub(crate) fn get(view: &View, owner: Option<&[u8]>, key: &[u8]) -> Result<Optio
         return Ok(view.shared_write(key).and_then(|write| entry_of(write, now_ms())));
     };
     let value = member(view, id)?.get(key);
-    Ok(value.map(|value| Entry { key: key.to_vec(), value: value.to_vec(), ttl_ms: None }))
+    Ok(value.map(|value| Entry { key: key.to_vec(), value: value.to_vec(), ttl: None }))
 }
 
 /// Likewise, returns all keys with a prefix, in ascending order.
@@ -47,11 +73,7 @@ pub(crate) fn list(view: &View, owner: Option<&[u8]>, prefix: &[u8]) -> Result<V
         Some(id) => {
             let updates = member(view, id)?.entries().into_iter();
             let entries = updates.filter_map(|update| {
-                Some(Entry {
-                    key: update.key.to_vec(),
-                    value: update.value?.to_vec(),
-                    ttl_ms: None,
-                })
+                Some(Entry { key: update.key.to_vec(), value: update.value?.to_vec(), ttl: None })
             });
             entries.collect()
         }

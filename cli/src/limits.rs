@@ -80,9 +80,9 @@ impl Bounds {
         permanent += self.reported_keys.saturating_sub(was_permanent);
         let was_permanent = self.reported_keys.max(was_permanent);
         let max_expiring = Config::default().remembered;
-        entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl_ms })| {
-            permanent += u64::from(ttl_ms.is_none());
-            expiring += usize::from(ttl_ms.is_some());
+        entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl })| {
+            permanent += u64::from(ttl.is_none());
+            expiring += usize::from(ttl.is_some());
             bytes += (key.len() + value.len()) as u64;
             let cause = if key.len() as u64 > self.key_bytes.max {
                 format!("the key has {} bytes, but {}", key.len(), self.key_bytes.rule)
@@ -112,7 +112,7 @@ pub(crate) fn first_displacing(view: &plasmid::View, entries: &[Entry]) -> Optio
     let others = Vec::from_iter(others.filter(|it| !written.contains(it.key)));
     let first = others.iter().filter(|it| it.value.is_some()).min_by_key(|it| it.end_ms)?;
     let kept = others.iter().filter(|it| it.end_ms >= first.end_ms).count();
-    let mut expiring = entries.iter().enumerate().filter(|(_, it)| it.ttl_ms.is_some());
+    let mut expiring = entries.iter().enumerate().filter(|(_, it)| it.ttl.is_some());
     let (at, _) = expiring.nth(max.saturating_sub(kept))?;
     let key = quoted(first.key);
     Some((at, format!("a cluster gossips at most {max} keys with a TTL, and would drop {key}")))

@@ -15,7 +15,7 @@ use crate::complete::complete_view;
 use crate::confirm::{Writes, confirm};
 use crate::document::MAX_BYTES;
 use crate::document::parse::{Invalid, parse};
-use crate::entries::{self, Entry};
+use crate::entries::{self, Entry, Ttl};
 use crate::failure::{Code, Failure, Result};
 use crate::limits::{Bounds, first_displacing};
 use crate::output::{Output, tell};
@@ -72,8 +72,8 @@ impl Edit<'_> {
     /// Makes the edit at the host. Returns its key, and the version of the write.
     fn write(&self, host: &mut Host) -> Result<(Vec<u8>, u64)> {
         let version = match self {
-            Edit::Set(Entry { key, value, ttl_ms }) | Edit::Merge(Entry { key, value, ttl_ms }) => {
-                host.set_shared(key, value, ttl_ms.map(Duration::from_millis))
+            Edit::Set(Entry { key, value, ttl }) | Edit::Merge(Entry { key, value, ttl }) => {
+                host.set_shared(key, value, ttl.map(Ttl::left_ms).map(Duration::from_millis))
             }
             Edit::Delete(key) => host.delete_shared(key).map(Option::unwrap_or_default),
         };

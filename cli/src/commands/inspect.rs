@@ -70,7 +70,7 @@ fn load(file: &Path) -> Result<Inspection> {
 /// The old values that the cluster has deleted or replaced, in ascending order of their keys.
 fn set_aside(found: &Inspection) -> Vec<Entry> {
     let entries = found.view.set_aside_writes().filter_map(|write| {
-        Some(Entry { key: write.key.to_vec(), value: write.value?.to_vec(), ttl_ms: None })
+        Some(Entry { key: write.key.to_vec(), value: write.value?.to_vec(), ttl: None })
     });
     let mut entries: Vec<Entry> = entries.collect();
     entries.sort_unstable_by(|a, b| a.key.cmp(&b.key));

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::complete::{CUT_OFF, complete, complete_view};
 use crate::document;
-use crate::entries::{self, Entry};
+use crate::entries::{self, Entry, Ttl};
 use crate::failure::{Code, Failure, Result};
 use crate::output::Output;
 use crate::text::{self, quoted};
@@ -47,8 +47,8 @@ pub(crate) fn list(out: &mut Output, entries: Vec<Entry>) -> Result {
     if !out.is_terminal {
         return entries.iter().try_for_each(|entry| out.fields(&[&entry.key, &entry.value]));
     }
-    let rows = entries.into_iter().map(|Entry { key, value, ttl_ms }| {
-        [key, ttl_ms.map(text::period).unwrap_or_default().into(), value]
+    let rows = entries.into_iter().map(|Entry { key, value, ttl }| {
+        [key, ttl.map(Ttl::left_ms).map(text::period).unwrap_or_default().into(), value]
     });
     out.table(["KEY", "TTL", "VALUE"], rows)
 }
@@ -77,8 +77,8 @@ pub(crate) fn export(
 
 pub(crate) fn to_json(entry: &Entry) -> Value {
     let mut object = text::object([("key", &*entry.key), ("value", &entry.value)]);
-    if let Some(ttl_ms) = entry.ttl_ms {
-        object["ttl_ms"] = ttl_ms.into();
+    if let Some(ttl) = entry.ttl {
+        ttl.put(&mut object);
     }
     object
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::args::Quorum;
 use crate::confirm::{Writes, confirm};
-use crate::entries::Entry;
+use crate::entries::{Entry, Ttl};
 use crate::failure::{Code, Failure, Result};
 use crate::input::{self, STDIN};
 use crate::limits::{Bound, Bounds};
@@ -26,8 +26,8 @@ pub(crate) fn set(
 ) -> Result<usize> {
     let bounds = Bounds::of(visit)?;
     let value = read_value(value, &bounds.value_bytes)?;
-    let ttl_ms = ttl.map(|ttl| ttl.as_millis() as u64);
-    let entries = [Entry { key: key.to_vec(), value, ttl_ms }];
+    let after = ttl.map(|ttl| Ttl::After(ttl.as_millis() as u64));
+    let entries = [Entry { key: key.to_vec(), value, ttl: after }];
     if let Some((_, cause)) = visit.host().read(|it| bounds.first_excess(it.view(), &entries))? {
         return Err(Failure::usage(cause));
     }

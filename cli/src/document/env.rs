@@ -50,7 +50,7 @@ pub(super) fn parse<'a>(mut rest: &'a str, sink: &mut Sink<'a>) -> Result<(), Fa
                 if value.has_variable {
                     sink.warn(start, VARIABLE_WARNING);
                 }
-                sink.add(start, Entry { key: key.into(), value: value.text.into(), ttl_ms: None })?;
+                sink.add(start, Entry { key: key.into(), value: value.text.into(), ttl: None })?;
                 after
             }
         };

@@ -11,11 +11,11 @@ use serde_json::value::RawValue;
 
 use crate::args::Reading;
 use crate::document::source::{Fault, MAX_KEYS, Sink, too_many_keys};
-use crate::entries::Entry;
+use crate::entries::{Entry, Ttl};
 use crate::limits::check_key;
 use crate::text::quoted;
 
-const DETAILS: [&str; 4] = ["value", "value_base64", "key_base64", "ttl_ms"];
+const DETAILS: [&str; 5] = ["value", "value_base64", "key_base64", "ttl_ms", "end_ms"];
 
 const ADVICE: &str =
     r#"add --nested for nested settings, or write a value that is an object as {"value": {...}}"#;
@@ -79,16 +79,24 @@ impl<'a> Details<'a> {
         let value = self.0.get(&b"value"[..]).filter(|value| value.get() != "null");
         let entry = match (value, self.text("value_base64")?) {
             (Some(value), None) => plain(key, value, keeps_types)?,
-            (None, Some(text)) => Entry { key, value: from_base64(text)?, ttl_ms: None },
+            (None, Some(text)) => Entry { key, value: from_base64(text)?, ttl: None },
             (None, None) => return Err(no_value(&key)),
             (Some(_), Some(_)) => return Err("give either value or value_base64".to_owned()),
         };
         check_key(&entry.key)?;
-        match self.typed("ttl_ms", "a whole number of milliseconds")?.flatten() {
-            Some(0) => {
+        Ok(Entry { ttl: self.ttl()?, ..entry })
+    }
+
+    /// An export has both fields. Its `ttl_ms` is only the time that was left then.
+    fn ttl(&self) -> Result<Option<Ttl>, String> {
+        let number = |name| self.typed(name, "a whole number of milliseconds").map(Option::flatten);
+        match (number("ttl_ms")?, number("end_ms")?) {
+            (Some(0), _) => {
                 Err("ttl_ms is 0: remove it, or give the time until the key expires".to_owned())
             }
-            ttl_ms => Ok(Entry { ttl_ms, ..entry }),
+            (Some(_), Some(end_ms)) => Ok(Some(Ttl::At(end_ms))),
+            (Some(ttl_ms), None) => Ok(Some(Ttl::After(ttl_ms))),
+            (None, _) => Ok(None),
         }
     }
 }
@@ -157,7 +165,7 @@ fn plain(key: Vec<u8>, value: &RawValue, keeps_types: bool) -> Result<Entry, Str
         "null" => return Err(no_value(&key)),
         _ => bytes_of(value)?,
     };
-    Ok(Entry { key, value, ttl_ms: None })
+    Ok(Entry { key, value, ttl: None })
 }
 
 fn no_value(key: &[u8]) -> String {

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::entries::Entry;
+use crate::entries::{Entry, Ttl};
 use crate::limits::check_key;
-use crate::text::quoted;
+use crate::text::{now_ms, quoted};
 
 /// The number of keys in a document. This limits the memory for a file of tiny keys.
 pub(super) const MAX_KEYS: usize = 1 << 20;
@@ -65,6 +65,10 @@ impl<'a> Sink<'a> {
         }
         if self.seen.len() > MAX_KEYS {
             return Err((place, too_many_keys()));
+        }
+        if matches!(entry.ttl, Some(Ttl::At(end_ms)) if end_ms <= now_ms()) {
+            self.warn_once(place, "keys that have expired since their export are left out".into());
+            return Ok(());
         }
         self.document.entries.push(Entry { key, ..entry });
         self.document.lines.push(line);

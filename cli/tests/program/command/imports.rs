@@ -38,6 +38,31 @@ fn the_files_that_people_have_are_read() {
 }
 
 #[test]
+fn an_exported_key_keeps_its_end() {
+    let cluster = Cluster::of(1);
+    let end_ms = |key: &str| {
+        let read = cluster.host().read(|host| host.view().shared_write(key.as_bytes())?.end_ms);
+        read.expect("a host").expect("a key with a TTL")
+    };
+    cluster.run("set session valid --ttl 1h").ok();
+    let first_end_ms = end_ms("session");
+    for command in ["export", "list --json"] {
+        let file = cluster.run(command).ok();
+        assert!(file.contains(&first_end_ms.to_string()), "{file}");
+        // The same file, as it would be half an hour and two hours after the export.
+        let aged =
+            |ms: u64| file.replace(&first_end_ms.to_string(), &(first_end_ms - ms).to_string());
+        cluster.feed("import - --prefix live/", aged(1_800_000).as_bytes()).ok();
+        assert!(end_ms("live/session").abs_diff(first_end_ms - 1_800_000) < 60_000);
+        let ran = cluster.feed("import - --prefix ended/", aged(7_200_000).as_bytes());
+        assert!(ran.error.contains("have expired since their export"), "{}", ran.error);
+        ran.ok();
+        assert_eq!(shared(cluster.host(), "ended/session"), None);
+        cluster.run("delete live/session").ok();
+    }
+}
+
+#[test]
 fn a_doubtful_reading_gets_a_warning() {
     let cluster = Cluster::of(1);
     for (file, value, warning) in [
