@@ -178,7 +178,7 @@ impl Gossiper {
         if host.view().own().status == Status::Left {
             host.renew()?;
         }
-        host.is_searching = !seeds.are_tried();
+        host.is_searching = true;
         host.messages.keep_by_default(KEPT_ROUNDS * pace.interval_ms);
         if host.config().evict_after.is_none() {
             Arc::make_mut(&mut host.data.state.view.env.config).evict_after =
@@ -644,8 +644,8 @@ impl Gossiper {
             self.watch_neighbours();
         }
         self.say_farewell(host);
-        host.is_searching = host.is_searching && self.is_searching(host);
         self.update_readiness(host, is_round_due);
+        host.is_searching = !self.is_ready();
         self.push(&mut host.data);
         self.caller().send_attempts(host);
         self.postpone_needless_pull(host);

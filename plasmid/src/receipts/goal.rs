@@ -46,7 +46,7 @@ pub(crate) struct Confirmations {
     pub(crate) missing_machines: usize,
     /// Whether the wait still needs an answer from another member on this machine.
     pub(crate) lacks_sibling: bool,
-    /// Whether the goal needs all members, and the node may not know them yet.
+    /// Whether the goal needs all members, and the host may not know them yet.
     pub(crate) is_searching: bool,
     pub(crate) objections: Vec<(Vec<u8>, Objection)>,
     /// Whether so many peers refuse the data, or cannot store it, that the goal cannot be met.

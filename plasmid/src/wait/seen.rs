@@ -321,7 +321,7 @@ impl WaitSeen {
                                   was evicted, or because another process has its id"
                 .into(),
             _ if count.is_searching => {
-                "the node is not ready, so it may not know all members".into()
+                "this member is not ready, so it may not know all others".into()
             }
             _ if count.missing_machines > 0 => format!(
                 "nodes on {} other machines are known to have {thing}, but {} must: check that \

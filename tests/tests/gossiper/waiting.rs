@@ -64,6 +64,31 @@ fn write_and_wait(net: &mut Network<Program>, count: usize, quorum: Quorum) -> O
 }
 
 #[test]
+fn a_wait_for_all_members_lasts_until_the_gossiper_is_ready() {
+    super::seeds(4, |seed| {
+        let net = &mut cluster(seed);
+        net.loss = Box::new(|from, to| if from == 4 || to == 4 { 1.0 } else { 0.0 });
+        let process = plasmid_tests::datagrams::process(4, net.now_ms);
+        let mut host =
+            plasmid_core::Host::new(&name(4), process, Config::default()).expect("an id");
+        host.tick(Duration::from_millis(net.now_ms));
+        let host = Host::from(host);
+        net.add(Program(Gossiper::new(&host, options(4)).expect("valid options")));
+        host.shared().set("sale", "off").expect("a write");
+        let waiting = host.begin_wait_seen_by(None, Quorum::default().all_peers()).expect("open");
+        let is_over = || waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal");
+        net.run(60_000);
+        assert!(!is_over());
+
+        net.loss = Box::new(|_, _| 0.0);
+        assert!(net.until(60_000, |_| is_over()).is_some());
+        for program in &net.processes {
+            assert_eq!(program.0.host().shared().get("sale"), Ok(Some(b"off".into())));
+        }
+    });
+}
+
+#[test]
 fn a_wait_ends_when_enough_members_have_every_write() {
     super::seeds(4, |seed| {
         let net = &mut cluster(seed);
