@@ -37,7 +37,9 @@ func (h *Host) waitFor(ctx context.Context, poll func() error) error {
 // can confirm the whole state.
 //
 // With 0 peers, WaitSeen waits for three, or for all live ones if there are fewer, but for at least
-// one. After the deadline of ctx, the error names a host that has not confirmed. It is both
+// one. A node then also waits for another machine while one is alive.
+//
+// After the deadline of ctx, the error names a host that has not confirmed. It is both
 // [ErrTimedOut] and [context.DeadlineExceeded]. If peers refuse a write, and too few others are
 // left, the error is [ErrLimit].
 func (h *Host) WaitSeen(ctx context.Context, version uint64, peers int) error {

@@ -26,10 +26,20 @@ pub(crate) type Writes = BTreeMap<Vec<u8>, u64>;
 
 /// Waits for the confirmations that `quorum` demands. Returns the number of members that gave one.
 pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<usize> {
-    let mut progress = Progress::start(visit.timeout);
     let needed = plasmid::Quorum::default().machines(quorum.machines);
-    let waiting =
-        visit.host().begin_wait_stored_by(if quorum.all { needed.all_peers() } else { needed })?;
+    let needed = if quorum.all { needed.all_peers() } else { needed.with_second_machine() };
+    wait(visit, writes, quorum, needed)
+}
+
+/// Like [`confirm`], for writes that others follow. Any members can confirm these, so that a silent
+/// member or machine does not keep the later writes from the rest.
+pub(crate) fn confirm_step(visit: &Visit, writes: &Writes) -> Result<usize> {
+    wait(visit, writes, Quorum { all: false, machines: 0 }, plasmid::Quorum::default())
+}
+
+fn wait(visit: &Visit, writes: &Writes, quorum: Quorum, needed: plasmid::Quorum) -> Result<usize> {
+    let mut progress = Progress::start(visit.timeout);
+    let waiting = visit.host().begin_wait_stored_by(needed)?;
     let mut first_at = None;
     let mut sent = visit.node.stats().bytes_out;
     let answers = loop {
@@ -72,12 +82,13 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
             details.push(format!("{id} has not confirmed: check it with `plasmid doctor`"));
         }
     }
+    let machines = (quorum.machines as usize).max(1);
     let message = match confirmed {
         0 => "no member has confirmed the change, so it may be lost".to_owned(),
         _ if missing_machines > 0 => format!(
             "the change has reached {} of {}, so it may end with this one: run `plasmid doctor`",
-            quorum.machines - missing_machines as u64,
-            count(quorum.machines as usize, "other machine")
+            machines - missing_machines,
+            count(machines, "other machine")
         ),
         some => format!("only {} confirmed the change", count(some, "member")),
     };

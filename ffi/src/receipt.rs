@@ -27,7 +27,8 @@ fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
 /// lacked something counts after the next round on that stream.
 ///
 /// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
-/// but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
+/// but at least one. With 0, a node also waits for another machine while one is alive.
+/// `plasmid_receipt_new_by` can demand more.
 /// A `timeout_ms` of `UINT64_MAX` means no timeout.
 ///
 /// A wait that has timed out goes on for ten seconds. A call with the same `version` and `peers`

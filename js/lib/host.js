@@ -387,8 +387,8 @@ class Host extends Maps {
    * @param {number} [options.version] Wait only for the host's own map, up to this version.
    *   Default: wait for the host's full state at the time of the call.
    * @param {number | 'all'} [options.peers] The number of peers to wait for. Default: three, or all
-   *   live peers if there are fewer, but at least one. `'all'` waits for all live members, so a
-   *   node that is ready and alone needs nobody.
+   *   live peers if there are fewer, but at least one, and another machine while one is alive.
+   *   `'all'` waits for all live members, so a node that is ready and alone needs nobody.
    * @param {number} [options.machines] The number of other machines on which a node must confirm
    *   too. With 1, the state outlives this machine. Default: 0.
    * @param {number} [options.timeout] In milliseconds. Default: no timeout.

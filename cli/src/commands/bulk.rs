@@ -12,7 +12,7 @@ use plasmid::core::Host;
 use crate::args::{Import, Quorum};
 use crate::commands::write::{nothing_to_delete, report};
 use crate::complete::complete_view;
-use crate::confirm::{Writes, confirm};
+use crate::confirm::{Writes, confirm, confirm_step};
 use crate::document::MAX_BYTES;
 use crate::document::parse::{Invalid, parse};
 use crate::entries::{self, Entry, Ttl};
@@ -251,9 +251,9 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
         ));
         let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
         let writes: Result<Writes> = visit.write(write)?;
-        // One silent member must not keep the rest of the file from the others.
-        let quorum = if is_last { quorum } else { Quorum { all: false, machines: 0 } };
-        let confirmed = writes.and_then(|it| confirm(visit, &it, quorum)).map_err(|failure| {
+        let wait =
+            |it| if is_last { confirm(visit, &it, quorum) } else { confirm_step(visit, &it) };
+        let confirmed = writes.and_then(wait).map_err(|failure| {
             Failure { code: Code::NotConfirmed, ..failure }.with_details(standing().take())
         })?;
         if is_last {

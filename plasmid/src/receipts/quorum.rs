@@ -3,10 +3,11 @@
 use plasmid_core::wire::ShortId;
 
 /// The hosts that must confirm in [`Host::wait_seen_by`](crate::Host::wait_seen_by). By default,
-/// these are three peers, or all live ones if there are fewer, but at least one.
+/// these are three peers, or all live ones if there are fewer, but at least one. While a node knows
+/// a live member on another machine, a node on another machine must confirm too.
 ///
 /// ```
-/// // The write outlives this machine.
+/// // The write outlives this machine, or the wait fails.
 /// let quorum = plasmid::Quorum::default().machines(1);
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,5 +49,15 @@ impl Quorum {
     /// interface are on one machine. Only the host of a node can wait for that.
     pub fn machines(self, count: u64) -> Self {
         Quorum { machines: usize::try_from(count).unwrap_or(usize::MAX), ..self }
+    }
+
+    /// Completes the default quorum: it also needs another machine, while one is alive.
+    #[doc(hidden)]
+    pub fn with_second_machine(self) -> Self {
+        if self == Quorum::default() {
+            Quorum { machines: 1, is_modest: true, ..self }
+        } else {
+            self
+        }
     }
 }

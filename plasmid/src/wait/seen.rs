@@ -36,8 +36,8 @@ impl Host {
     /// removed values that a peer lacked, that peer counts only when it has caught up.
     ///
     /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
-    /// are fewer. The call always waits for at least one. These can all run on this machine:
-    /// [`wait_seen_by`](Host::wait_seen_by) can demand more.
+    /// are fewer. The call always waits for at least one. By default, a node also waits for another
+    /// machine while one is alive. [`wait_seen_by`](Host::wait_seen_by) can demand more.
     ///
     /// A wait that has timed out or was cancelled goes on for ten seconds. A call with the same
     /// `version` and `peers` then continues it, so repeated short waits end as one long wait does.
@@ -107,6 +107,7 @@ impl Host {
             let text = "only a node knows the machines of its peers: leave out `machines`";
             return Err(InvalidOption(text.into()).into());
         }
+        let quorum = quorum.with_second_machine();
         let goal = self.read(|host| match version {
             // Peers do not acknowledge single shared writes. Those need the whole state.
             Some(at) if !host.is_shared_version(at) => Goal { version, ..Goal::new(quorum) },

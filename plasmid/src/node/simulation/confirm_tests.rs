@@ -334,12 +334,24 @@ fn confirm_by(cluster: &mut Cluster, quorum: Quorum) -> Waited {
 #[test]
 fn siblings_confirm_a_write_but_not_for_another_machine() {
     let mut cluster = beside_paused_machine(SECOND);
-    assert!(confirm_by(&mut cluster, Quorum::default()).1 < SECOND / 10);
+    assert!(confirm_by(&mut cluster, Quorum::default().peers(3)).1 < SECOND / 10);
     let (result, time) = confirm_by(&mut cluster, Quorum::default().machines(1));
     assert!(result.is_ok() && time > SECOND / 2, "{result:?} {time:?}");
     assert!(confirm_by(&mut cluster, Quorum::default().machines(1)).1 < SECOND / 10);
     let error = confirm_by(&mut cluster, Quorum::default().machines(2)).0.expect_err("one other");
     assert!(error.to_string().contains("machines"), "{error}");
+}
+
+#[test]
+fn the_default_wait_needs_another_machine_while_one_is_alive() {
+    let mut cluster = beside_paused_machine(SECOND);
+    let (result, time) = confirm_by(&mut cluster, Quorum::default());
+    assert!(result.is_ok() && time > SECOND / 2, "{result:?} {time:?}");
+    assert!((4..8).any(|at| cluster.has_flag(at, "rules")));
+
+    (4..8).for_each(|at| drop(cluster.close_node(at)));
+    let (result, time) = confirm_by(&mut cluster, Quorum::default());
+    assert!(result.is_ok() && time < SECOND / 10, "{result:?} {time:?}");
 }
 
 #[test]
