@@ -1858,7 +1858,7 @@ plasmid_status plasmid_total_names(const plasmid_host *host,
 /**
  * End a total now, at all hosts. An add that races with this may count or not.
  *
- * Errors: as for `plasmid_host_set`.
+ * Errors: `PLASMID_TIMED_OUT` until the node or gossiper is ready, and as for `plasmid_host_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -1871,7 +1871,7 @@ plasmid_status plasmid_total_clear(plasmid_host *host,
 /**
  * End all totals that start with `prefix`. That takes one write, however many they are.
  *
- * Errors: as for `plasmid_host_set`.
+ * Errors: `PLASMID_TIMED_OUT` until the node or gossiper is ready, and as for `plasmid_host_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -2030,7 +2030,8 @@ plasmid_status plasmid_host_acked_by(const plasmid_host *host,
  * lacked something counts after the next round on that stream.
  *
  * `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
- * but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
+ * but at least one. With 0, a node also waits for another machine while one is alive.
+ * `plasmid_receipt_new_by` can demand more.
  * A `timeout_ms` of `UINT64_MAX` means no timeout.
  *
  * A wait that has timed out goes on for ten seconds. A call with the same `version` and `peers`

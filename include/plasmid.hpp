@@ -1104,8 +1104,8 @@ class Host {
   }
 
   /// Block until this host's state has been replicated to `peers` other hosts. 0 means three, or
-  /// all live peers if there are fewer, but at least one. A node or another thread must keep
-  /// gossiping during the call.
+  /// all live peers if there are fewer, but at least one. With 0, a node also waits for another
+  /// machine while one is alive. A node or another thread must keep gossiping during the call.
   ///
   /// If `version` is not 0, wait for the host's own map up to that version. Otherwise wait for the
   /// host's entire state as of this call, including shared keys. A call that repeats one that has

@@ -59,6 +59,8 @@ pub enum Error {
     Overflow,
     /// A total needs the time, but this process has not called [`Host::tick`](crate::Host::tick).
     Untimed,
+    /// The call needs the state of the cluster, but the host's node or gossiper is not ready.
+    NotReady,
 }
 
 /// The limit that an [`Error::Limit`] refers to.
@@ -266,6 +268,9 @@ impl fmt::Display for Error {
                  64-bit integer",
             ),
             Error::Untimed => f.write_str("a total needs the time: call tick first"),
+            Error::NotReady => f.write_str(
+                "this member is not ready, so it does not know what to clear: wait until it is",
+            ),
         }
     }
 }

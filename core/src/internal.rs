@@ -125,6 +125,16 @@ impl Host {
         self.is_searching
     }
 
+    /// Fails until the host's node or gossiper has the state of its cluster. A clear needs that,
+    /// because it ends only what the host knows.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::NotReady`].
+    pub const fn check_ready(&self) -> Result<(), Error> {
+        if self.is_searching { Err(Error::NotReady) } else { Ok(()) }
+    }
+
     /// Writes what must outlast this process. Call this before it stops. [`leave`](Host::leave)
     /// does so.
     pub fn prepare_to_stop(&mut self) {

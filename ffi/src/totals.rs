@@ -78,7 +78,7 @@ pub unsafe extern "C" fn plasmid_total_names(
 
 /// End a total now, at all hosts. An add that races with this may count or not.
 ///
-/// Errors: as for `plasmid_host_set`.
+/// Errors: `PLASMID_TIMED_OUT` until the node or gossiper is ready, and as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_total_clear(
@@ -94,7 +94,7 @@ pub unsafe extern "C" fn plasmid_total_clear(
 
 /// End all totals that start with `prefix`. That takes one write, however many they are.
 ///
-/// Errors: as for `plasmid_host_set`.
+/// Errors: `PLASMID_TIMED_OUT` until the node or gossiper is ready, and as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_total_clear_all(

@@ -209,11 +209,12 @@ impl SharedMap {
 
     /// Delete all keys that are currently in this host's copy of the shared map.
     ///
-    /// Raises the errors of `set`.
+    /// Raises `TimedOutError` if the node or gossiper is not ready, and the errors of `set`.
     fn clear(&self, py: Python<'_>) -> Result<(), CallError> {
         // Each portion is pushed and stored before the host forgets its deletes.
         const PORTION: usize = 4096;
         let all: Vec<Vec<u8>> = self.host.change_detached(py, |host| {
+            host.check_ready()?;
             Ok(host.view().shared_entries().iter().map(|entry| entry.key.to_vec()).collect())
         })?;
         let results = all.chunks(PORTION).map(|keys| {

@@ -145,3 +145,13 @@ def test_dropped_keys_are_counted() -> None:
     for key in range(65_536 + 2):
         host.shared.set(key, "", ttl_ms=60_000)
     assert host.shared.dropped == 2
+
+
+def test_clear_fails_until_the_gossiper_is_ready() -> None:
+    host = plasmid.Host("new")
+    gossiper = plasmid.Gossiper(host, "new", seeds=["silent"])
+    host.shared["sale"] = "on"
+    with pytest.raises(plasmid.TimedOutError, match="not ready"):
+        host.shared.clear()
+    assert not gossiper.is_ready
+    assert dict(host.shared) == {"sale": "on"}

@@ -72,8 +72,9 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// The same as for [`set`](Host::set).
+    /// [`Error::NotReady`], and the same as for [`set`](Host::set).
     pub fn clear_total(&mut self, prefix: &[u8], name: &[u8]) -> Result<(), Error> {
+        self.check_ready()?;
         let result = self.totals.clear(&mut self.data, prefix, Some(name));
         self.pass_on();
         result
@@ -83,8 +84,9 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// The same as for [`set`](Host::set).
+    /// [`Error::NotReady`], and the same as for [`set`](Host::set).
     pub fn clear_totals(&mut self, prefix: &[u8]) -> Result<(), Error> {
+        self.check_ready()?;
         let result = self.totals.clear(&mut self.data, prefix, None);
         self.pass_on();
         result

@@ -44,7 +44,7 @@ pub enum ErrorKind {
     Damaged,
     /// A node cannot use an address, or has no cluster name.
     Address,
-    /// A wait has timed out.
+    /// A wait has timed out, or a call that does not wait needs a member that is ready.
     TimedOut,
     /// The operating system has no descriptors, threads or random numbers left.
     System,
@@ -140,6 +140,7 @@ const fn core_kind(error: &Core) -> ErrorKind {
         Core::UnknownParticipant => ErrorKind::UnknownParticipant,
         Core::OwnParticipant => ErrorKind::OwnParticipant,
         Core::Store => ErrorKind::Store,
+        Core::NotReady => ErrorKind::TimedOut,
         _ => ErrorKind::Internal,
     }
 }

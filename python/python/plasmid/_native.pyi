@@ -1021,8 +1021,8 @@ class Host(Generic[T]):
         the stream, the mode must be `"push-pull"`. It can take two rounds.
 
         `peers` is the number of peers to wait for. The default is three, or all live peers if there
-        are fewer, but at least one. `"all"` waits for all live members, so a node that is ready and
-        alone returns at once.
+        are fewer, but at least one. A node then also waits for another machine while one is alive.
+        `"all"` waits for all live members, so a node that is ready and alone returns at once.
 
         These peers can all run on this machine. With `machines`, a node also waits for that many
         other machines. So with `machines=1`, the state survives the loss of this one.
@@ -1310,7 +1310,7 @@ class SharedMap(MutableMapping[T, T]):
     def clear(self) -> None:
         """Delete all keys that are currently in this host's copy of the shared map.
 
-        Raises the errors of `set`.
+        Raises `TimedOutError` if the node or gossiper is not ready, and the errors of `set`.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...

@@ -64,7 +64,7 @@ fn write_and_wait(net: &mut Network<Program>, count: usize, quorum: Quorum) -> O
 }
 
 #[test]
-fn a_wait_for_all_members_lasts_until_the_gossiper_is_ready() {
+fn a_wait_for_all_members_and_a_clear_need_a_gossiper_that_is_ready() {
     super::seeds(4, |seed| {
         let net = &mut cluster(seed);
         net.loss = Box::new(|from, to| if from == 4 || to == 4 { 1.0 } else { 0.0 });
@@ -79,12 +79,16 @@ fn a_wait_for_all_members_lasts_until_the_gossiper_is_ready() {
         let is_over = || waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal");
         net.run(60_000);
         assert!(!is_over());
+        let hits = host.totals("hits/");
+        let not_ready = Err(Error::Host(plasmid_core::Error::NotReady));
+        assert_eq!([hits.clear("ada"), hits.clear_all()], [not_ready.clone(), not_ready]);
 
         net.loss = Box::new(|_, _| 0.0);
         assert!(net.until(60_000, |_| is_over()).is_some());
         for program in &net.processes {
             assert_eq!(program.0.host().shared().get("sale"), Ok(Some(b"off".into())));
         }
+        assert_eq!([hits.clear("ada"), hits.clear_all()], [Ok(()), Ok(())]);
     });
 }
 

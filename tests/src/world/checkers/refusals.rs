@@ -43,6 +43,7 @@ impl Checker for Refusals {
                     (Call::Post(Some(id), ..), Error::UnknownParticipant) => {
                         host.view().participant(id).is_none_or(|it| it.status() != Status::Present)
                     }
+                    (Call::Clear(_), Error::NotReady) => host.read(Host::is_searching),
                     (_, Error::Left) => own(&host.view()).status() != Status::Present,
                     (_, Error::Conflict) => host.read(Host::conflicts) > 0,
                     _ => spec.has_low_limits(),
