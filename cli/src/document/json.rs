@@ -15,7 +15,7 @@ use crate::entries::{Entry, Ttl};
 use crate::limits::check_key;
 use crate::text::quoted;
 
-const DETAILS: [&str; 5] = ["value", "value_base64", "key_base64", "ttl_ms", "end_ms"];
+const DETAILS: [&str; 4] = ["value", "value_base64", "key_base64", "ttl_ms"];
 
 const ADVICE: &str =
     r#"add --nested for nested settings, or write a value that is an object as {"value": {...}}"#;
@@ -55,8 +55,10 @@ impl<'a> Details<'a> {
 
     /// The names of the fields that are neither details nor among `known`.
     fn unknown(&self, known: &[&str]) -> impl Iterator<Item = String> {
-        let is_known =
-            move |name: &[u8]| DETAILS.iter().chain(known).any(|it| it.as_bytes() == name);
+        let is_known = move |name: &[u8]| {
+            DETAILS.iter().chain(known).any(|it| it.as_bytes() == name)
+                || name == b"end_ms" && self.has("ttl_ms")
+        };
         let names = self.0.keys().filter(move |name| !is_known(name));
         names.map(|name| format!("{:.200}", String::from_utf8_lossy(name)))
     }
@@ -87,16 +89,16 @@ impl<'a> Details<'a> {
         Ok(Entry { ttl: self.ttl()?, ..entry })
     }
 
-    /// An export has both fields. Its `ttl_ms` is only the time that was left then.
+    /// An export has `end_ms` beside `ttl_ms`, which is only the time that was left then. Alone,
+    /// `end_ms` means nothing, because users' settings can have such a field.
     fn ttl(&self) -> Result<Option<Ttl>, String> {
         let number = |name| self.typed(name, "a whole number of milliseconds").map(Option::flatten);
-        match (number("ttl_ms")?, number("end_ms")?) {
-            (Some(0), _) => {
+        match number("ttl_ms")? {
+            Some(0) => {
                 Err("ttl_ms is 0: remove it, or give the time until the key expires".to_owned())
             }
-            (Some(_), Some(end_ms)) => Ok(Some(Ttl::At(end_ms))),
-            (Some(ttl_ms), None) => Ok(Some(Ttl::After(ttl_ms))),
-            (None, _) => Ok(None),
+            Some(ttl_ms) => Ok(Some(number("end_ms")?.map_or(Ttl::After(ttl_ms), Ttl::At))),
+            None => Ok(None),
         }
     }
 }
