@@ -85,7 +85,7 @@ type HostStats struct {
 	Conflicts      uint64 // messages that have revealed another process with this host's id
 	Skipped        uint64 // times that received updates could not be applied
 	Forgotten      uint64 // departed participants that the host no longer remembers
-	SharedDropped  uint64 // shared keys that left the gossip before they expired
+	SharedDropped  uint64 // live shared keys that a wrong clock has ended
 	SharedRefusals uint64 // shared writes that were refused because of their writer's clock
 	// Refused counts the refused messages by their error.
 	Refused map[Code]uint64

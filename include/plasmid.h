@@ -1282,9 +1282,6 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
  * Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
  * If the clock has never been set, the value expires at the first tick.
  *
- * Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
- * `plasmid_shared_dropped`.
- *
  * `version` and errors: as for `plasmid_shared_set`.
  */
 PLASMID_API
@@ -1355,9 +1352,8 @@ plasmid_status plasmid_shared_entries(const plasmid_host *host,
 PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
 
 /**
- * Get the number of shared keys that this host has dropped from its gossip before they expired,
- * because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
- * it. A host that has it keeps it until it expires, up to 65,536 such keys.
+ * Get the number of live keys that this host has forgotten, because 65,536 writes from a clock
+ * that is ahead have ended their TTLs.
  */
 PLASMID_API plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
 
@@ -3072,6 +3068,8 @@ plasmid_status plasmid_node_address(const plasmid_node *node,
  *   131072.
  * - `shared_keys` (number, a limit): The number of shared keys without a TTL. Only local writes are
  *   refused. Default: 65536.
+ * - `ttl_keys` (number, a limit): The number of shared keys whose TTL has not ended, deleted or
+ *   not. Only local writes are refused. Default: 65536.
  * - `participant_bytes` (number, a limit): The memory for one member's map. An update uses about 35
  *   bytes besides its key and value. Default: 256MiB.
  * - `state_bytes` (number, a limit): The memory for the shared keys and the maps of all other

@@ -2080,8 +2080,6 @@ class Shared {
   /// Set a key that expires after `ttl`. Use this for short-lived keys. Each host hides the value
   /// when its own clock reaches the deadline. Without a node, the TTL counts from the latest
   /// Host::tick, so tick first.
-  ///
-  /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     return detail::number(plasmid_shared_set_expiring, host_, key.data(), key.size(), value.data(),
                           value.size(), detail::ms(ttl));
@@ -2126,8 +2124,8 @@ class Shared {
     return detail::number<std::size_t>(plasmid_shared_key_count, host_);
   }
 
-  /// The number of keys that this host has dropped from its gossip before they expired, because
-  /// 65,536 newer keys with a TTL expire after them.
+  /// The number of live keys that this host has forgotten, because 65,536 writes from a clock that
+  /// is ahead have ended their TTLs.
   [[nodiscard]] std::uint64_t dropped() const {
     return detail::number(plasmid_shared_dropped, host_);
   }

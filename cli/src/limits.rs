@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plasmid::{Config, Limits};
+use plasmid::Limits;
 
 use crate::entries::Entry;
 use crate::failure::Result;
@@ -31,6 +31,7 @@ pub(crate) struct Bounds {
     key_bytes: Bound,
     pub(crate) value_bytes: Bound,
     shared_keys: Bound,
+    ttl_keys: Bound,
     state_bytes: Bound,
     /// The number of permanent keys, including those that the visitor has not fetched.
     reported_keys: u64,
@@ -54,6 +55,7 @@ impl Bounds {
             key_bytes: bound("key_bytes", |limits| limits.key_bytes),
             value_bytes: bound("value_bytes", |limits| limits.value_bytes),
             shared_keys: bound("shared_keys", |limits| limits.shared_keys),
+            ttl_keys: bound("ttl_keys", |limits| limits.ttl_keys),
             state_bytes: bound("state_bytes", |limits| limits.state_bytes),
         })
     }
@@ -69,7 +71,9 @@ impl Bounds {
         let mut was_permanent = 0;
         let mut expiring = 0;
         let mut bytes = 0;
+        let now_ms = now_ms();
         for write in view.shared_writes() {
+            expiring += u64::from(write.end_ms > Some(now_ms) && !written.contains(write.key));
             let Some(value) = write.value else { continue };
             was_permanent += u64::from(write.end_ms.is_none());
             if !written.contains(write.key) {
@@ -79,10 +83,9 @@ impl Bounds {
         }
         permanent += self.reported_keys.saturating_sub(was_permanent);
         let was_permanent = self.reported_keys.max(was_permanent);
-        let max_expiring = Config::default().remembered;
         entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl })| {
             permanent += u64::from(ttl.is_none());
-            expiring += usize::from(ttl.is_some());
+            expiring += u64::from(ttl.is_some());
             bytes += (key.len() + value.len()) as u64;
             let cause = if key.len() as u64 > self.key_bytes.max {
                 format!("the key has {} bytes, but {}", key.len(), self.key_bytes.rule)
@@ -90,8 +93,8 @@ impl Bounds {
                 format!("the value has {} bytes, but {}", value.len(), self.value_bytes.rule)
             } else if permanent > self.shared_keys.max.max(was_permanent) {
                 format!("there would be {permanent} shared keys, but {}", self.shared_keys.rule)
-            } else if expiring > max_expiring {
-                format!("a cluster gossips at most {max_expiring} keys with a TTL")
+            } else if ttl.is_some() && expiring > self.ttl_keys.max {
+                format!("there would be {expiring} keys with a TTL, but {}", self.ttl_keys.rule)
             } else if bytes > self.state_bytes.max {
                 format!("the shared keys would have {bytes} bytes, but {}", self.state_bytes.rule)
             } else {
@@ -100,20 +103,4 @@ impl Bounds {
             Some((at, cause))
         })
     }
-}
-
-/// Returns the index of the first entry that would take the place of an unexpired key in the
-/// gossip, and the cause. A deleted key keeps its place until its TTL ends.
-pub(crate) fn first_displacing(view: &plasmid::View, entries: &[Entry]) -> Option<(usize, String)> {
-    let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
-    let now_ms = now_ms();
-    let max = Config::default().remembered;
-    let others = view.shared_writes().filter(|it| it.end_ms > Some(now_ms));
-    let others = Vec::from_iter(others.filter(|it| !written.contains(it.key)));
-    let first = others.iter().filter(|it| it.value.is_some()).min_by_key(|it| it.end_ms)?;
-    let kept = others.iter().filter(|it| it.end_ms >= first.end_ms).count();
-    let mut expiring = entries.iter().enumerate().filter(|(_, it)| it.ttl.is_some());
-    let (at, _) = expiring.nth(max.saturating_sub(kept))?;
-    let key = quoted(first.key);
-    Some((at, format!("a cluster gossips at most {max} keys with a TTL, and would drop {key}")))
 }

@@ -11,13 +11,14 @@ use crate::progress::Progress;
 use crate::text::quoted;
 
 /// The highest limits. With them, the visitor accepts whatever the members hold.
-const LIMITS: [(&str, u64); 9] = [
+const LIMITS: [(&str, u64); 10] = [
     ("key_bytes", 65_535),
     ("value_bytes", 256 << 20),
     ("message_bytes", 256 << 20),
     ("participants", u32::MAX as u64),
     ("keys_per_participant", i32::MAX as u64),
     ("shared_keys", u64::MAX),
+    ("ttl_keys", u64::MAX),
     ("participant_bytes", 1 << 30),
     ("state_bytes", u64::MAX),
     ("fragment_bytes", u64::MAX),

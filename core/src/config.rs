@@ -100,8 +100,8 @@ pub struct Config {
     pub generation_ahead: Option<Duration>,
     /// The limits of the host.
     pub limits: Limits,
-    /// The maximum number of deleted shared keys that a host remembers. The same maximum applies
-    /// separately to shared keys with a TTL. All hosts must agree on it, so only tests change it.
+    /// The number of deleted shared keys that a host remembers. It remembers as many keys with a
+    /// TTL after they have expired. All hosts must agree on it, so only tests change it.
     #[doc(hidden)]
     pub remembered: usize,
     /// The number of hash bits in the version of a shared key. Only tests change it.
@@ -221,7 +221,7 @@ pub struct Limits {
     pub participant_bytes: u64,
     /// The maximum total memory for the copies of other participants and for shared keys. Default:
     /// 1 GiB. The host's own map does not count, so peers cannot use up its space. Deleted shared
-    /// keys do not count either. They use at most 33 MB.
+    /// keys do not count either.
     pub state_bytes: u64,
     /// The maximum number of departed (left or evicted) participants that the host remembers.
     /// Default: 16,384. While a participant is remembered, outdated peers cannot bring it back.
@@ -239,6 +239,9 @@ pub struct Limits {
     /// hosts are accepted up to `state_bytes`, because hosts would otherwise disagree about the
     /// map.
     pub shared_keys: u64,
+    /// The maximum number of shared keys whose TTL has not ended, deleted or not. Default: 65,536.
+    /// Like `shared_keys`, it applies only to this host's writes. It never refuses a total.
+    pub ttl_keys: u64,
     /// The number of changes that the host remembers for readers of
     /// [`Host::changes`](crate::Host::changes). Default: 65,536, which use about 40 bytes each. A
     /// reader that falls further behind gets all keys of every participant that changed.
@@ -258,6 +261,7 @@ impl Default for Limits {
             departed: 16_384,
             fragment_bytes: 64 << 20,
             shared_keys: 65_536,
+            ttl_keys: 65_536,
             change_records: 65_536,
         }
     }

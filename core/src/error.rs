@@ -87,6 +87,8 @@ pub enum Limit {
     Departed,
     /// [`Limits::shared_keys`](crate::Limits::shared_keys).
     SharedKeys,
+    /// [`Limits::ttl_keys`](crate::Limits::ttl_keys).
+    TtlKeys,
     /// [`Limits::change_records`](crate::Limits::change_records).
     ChangeRecords,
     /// The length of a participant's card (its metadata): at most 4,096 bytes. This limit is fixed.
@@ -128,6 +130,7 @@ impl Limit {
             Limit::StateBytes => "state_bytes",
             Limit::Departed => "departed",
             Limit::SharedKeys => "shared_keys",
+            Limit::TtlKeys => "ttl_keys",
             Limit::ChangeRecords => "change_records",
             Limit::CardBytes => "card_bytes",
             Limit::Generation => "generation",
@@ -173,6 +176,10 @@ impl Limit {
             Limit::ParticipantBytes => "delete keys and compact, or raise the limit on all hosts",
             Limit::StateBytes | Limit::SharedKeys => {
                 "delete shared keys, or raise the limit on all hosts"
+            }
+            Limit::TtlKeys => {
+                "use shorter TTLs, or raise the limit on all hosts. A deleted key counts until its \
+                 TTL ends"
             }
             Limit::Totals => "clear totals, or raise keys_per_participant on all hosts",
             Limit::Shares => "clear totals, or raise state_bytes on all hosts",

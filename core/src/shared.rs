@@ -111,8 +111,6 @@ impl SharedMap {
     /// Records that a node has started to run the host.
     pub(crate) fn on_node_started(&mut self, map: SharedRef<'_>) {
         self.writes.node_started = Some(map.now());
-        // Do not warn of keys dropped while loading the file: an earlier process had dropped them.
-        self.index.losses.dropped = 0;
     }
 
     /// The values below this version [may have been deleted](revivals), if the sender of a message

@@ -53,9 +53,6 @@ pub unsafe extern "C" fn plasmid_shared_set(
 /// Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
 /// If the clock has never been set, the value expires at the first tick.
 ///
-/// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
-/// `plasmid_shared_dropped`.
-///
 /// `version` and errors: as for `plasmid_shared_set`.
 #[must_use]
 #[unsafe(no_mangle)]
@@ -160,9 +157,8 @@ pub unsafe extern "C" fn plasmid_shared_key_count(
     host.get(count, |host| Ok(host.shared().len()?))
 }
 
-/// Get the number of shared keys that this host has dropped from its gossip before they expired,
-/// because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
-/// it. A host that has it keeps it until it expires, up to 65,536 such keys.
+/// Get the number of live keys that this host has forgotten, because 65,536 writes from a clock
+/// that is ahead have ended their TTLs.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_dropped(
     host: *const plasmid_host,

@@ -42,8 +42,7 @@ class SharedMap {
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The value expires on all hosts after this many milliseconds, even
-   *   if this process has crashed. Hosts gossip up to 65,536 shared keys whose TTL has not
-   *   ended. See `dropped`.
+   *   if this process has crashed.
    * @returns {bigint}
    */
   set(key, value, options = {}) {
@@ -141,9 +140,9 @@ class SharedMap {
   }
 
   /**
-   * The number of keys that this host has dropped from its gossip before they expired, because
-   * 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get it. A
-   * host that has it keeps it until it expires, up to 65,536 such keys.
+   * The number of live keys that this host has forgotten, because 65,536 writes from a clock that
+   * is ahead have ended their TTLs.
+   *
    * @returns {number}
    */
   get dropped() {

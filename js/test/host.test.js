@@ -302,11 +302,11 @@ test('a shared key tells its remaining TTL', () => {
   assert.deepEqual(ttls, [4000, undefined, undefined, undefined])
 })
 
-test('shared keys that leave the gossip before they expire are counted', () => {
-  const host = new Host('a')
-  host.tick(1000)
-  for (let key = 0; key < 65_536 + 2; key++) host.shared.set(`${key}`, '', { ttl: 60_000 })
-  assert.equal(host.shared.dropped, 2)
+test('a key with a TTL beyond the limit is refused', () => {
+  const host = new Host('a', { ttlKeys: 1 })
+  host.shared.set('first', '', { ttl: 60_000 })
+  assert.throws(() => host.shared.set('second', '', { ttl: 60_000 }), /ttlKeys is 2/)
+  assert.equal(host.shared.dropped, 0)
 })
 
 test('onWarning must be a function, also for a restored host', async () => {

@@ -59,8 +59,6 @@ impl SharedMap {
     /// own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
     /// counted from the last `Host.tick`, so call `tick` first.
     ///
-    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See `dropped`.
-    ///
     /// A host with a file returns when the write is on the disk, as `Host.set` does.
     ///
     /// Raises `LimitError` if a limit would be exceeded, and `ClosedError` after `Host.close`. In
@@ -226,9 +224,8 @@ impl SharedMap {
         results.reduce(Result::and).unwrap_or(Ok(()))
     }
 
-    /// The number of keys that this host has dropped from its gossip before they expired, because
-    /// 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get it. A
-    /// host that has it keeps it until it expires, up to 65,536 such keys.
+    /// The number of live keys that this host has forgotten, because 65,536 writes from a clock
+    /// that is ahead have ended their TTLs.
     #[getter]
     fn dropped(&self, py: Python<'_>) -> Result<u64, CallError> {
         self.host.read(py, core::Host::shared_dropped)

@@ -138,13 +138,12 @@ def test_a_delete_works_before_the_key_has_arrived(
         assert "sale" not in writer.shared
 
 
-@pytest.mark.deep
-def test_dropped_keys_are_counted() -> None:
-    host = plasmid.Host("a")
-    host.tick(1000)
-    for key in range(65_536 + 2):
-        host.shared.set(key, "", ttl_ms=60_000)
-    assert host.shared.dropped == 2
+def test_a_key_with_a_ttl_beyond_the_limit_is_refused() -> None:
+    host = plasmid.Host("a", ttl_keys=1)
+    host.shared.set("first", "", ttl_ms=60_000)
+    with pytest.raises(plasmid.LimitError, match="ttl_keys"):
+        host.shared.set("second", "", ttl_ms=60_000)
+    assert (list(host.shared), host.shared.dropped) == (["first"], 0)
 
 
 def test_clear_fails_until_the_gossiper_is_ready() -> None:

@@ -48,18 +48,15 @@ static void a_short_buffer_gets_the_needed_length(void) {
   CHECK(IS("value", out, len) && out[5] == 'x');
 }
 
-// The gossip carries 65,536 keys with a TTL. The host counts and keeps the live keys beyond that.
-static void dropped_keys_are_counted(void) {
+static void a_key_with_a_ttl_beyond_the_limit_is_refused(void) {
   OK(plasmid_host_tick(a, NOW));
+  for (uint32_t key = 0; key < 65536; key++) {
+    OK(plasmid_shared_set_expiring(a, &key, sizeof key, BYTES(""), 60000, NULL));
+  }
+  CHECK(plasmid_shared_set_expiring(a, BYTES("k"), BYTES(""), 60000, NULL) == PLASMID_LIMIT);
   uint64_t count = 77;
   OK(plasmid_shared_dropped(a, &count));
   CHECK(count == 0);
-  for (uint32_t key = 0; key < 65536 + 2; key++) {
-    OK(plasmid_shared_set_expiring(a, &key, sizeof key, BYTES(""), 60000, NULL));
-  }
-  OK(plasmid_shared_dropped(a, &count));
-  OK(plasmid_shared_key_count(a, &len));
-  CHECK(count == 2 && len == 65536 + 2);
 }
 
 static void the_last_refusal_comes_in_a_buffer_or_as_bytes(void) {
@@ -109,7 +106,7 @@ int main(void) {
   run(a_key_tells_its_remaining_ttl);
   run(entries_are_sorted_by_key);
   run(a_short_buffer_gets_the_needed_length);
-  run(dropped_keys_are_counted);
+  run(a_key_with_a_ttl_beyond_the_limit_is_refused);
   run(the_last_refusal_comes_in_a_buffer_or_as_bytes);
   run(a_closed_host_can_only_be_read);
   run(the_longest_ttl_never_ends);

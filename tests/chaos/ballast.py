@@ -8,7 +8,7 @@ import plasmid
 
 # All nodes must agree on the number of these keys.
 BALLAST = "ballast/"
-# The limit on keys with a TTL may keep these keys from some nodes.
+# Nodes can count these keys before and after they expire.
 EXPIRING = "expiring/"
 
 # A writer covers its values with one entry of the ledger only when it has more than this.

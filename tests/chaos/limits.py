@@ -11,7 +11,7 @@ from values import LONG_TTL_MS, VALUE_BYTES
 # These two limits are options, so the test lowers them.
 SHARED_KEYS = 1000
 STATE_BYTES = 2 << 20
-# These two are fixed. The first applies to deletes, to keys with a TTL, and to displaced keys.
+# These two are fixed. The first applies to deletes, and to keys with a TTL.
 REMEMBERED = 65_536
 LEDGER = 8192
 
@@ -98,7 +98,7 @@ def fill_ttl_keys(cluster: Cluster, count: int = REMEMBERED, live: int = 1) -> N
         bulk(cluster, "set_expiring", range(live, count - MARGIN), 1)
 
 
-def fill_displaced(cluster: Cluster) -> None:
+def fill_live_ttl_keys(cluster: Cluster) -> None:
     fill_ttl_keys(cluster, 2 * REMEMBERED, live=2 * REMEMBERED - MARGIN)
 
 
@@ -121,6 +121,6 @@ LIMITS = {
     "state_bytes": Limit(fill_bytes, cross_bytes, relieve_bytes, {"state_bytes": STATE_BYTES}),
     "deletes": Limit(fill_deletes, lambda cluster: share(cluster, "add_deletes")),
     "ttl_keys": Limit(fill_ttl_keys, cross_ttl_keys),
-    "displaced": Limit(fill_displaced, cross_ttl_keys),
+    "live_ttl_keys": Limit(fill_live_ttl_keys, cross_ttl_keys, options={"ttl_keys": 200_000}),
     "ledger": Limit(fill_ledger, cross_ledger),
 }

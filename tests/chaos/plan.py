@@ -3,7 +3,7 @@
 import random
 from dataclasses import dataclass, replace
 
-LIMITS = ["shared_keys", "state_bytes", "deletes", "ttl_keys", "displaced", "ledger"]
+LIMITS = ["shared_keys", "state_bytes", "deletes", "ttl_keys", "live_ttl_keys", "ledger"]
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ class Plan:
 def choose(seed: int) -> Plan:
     rng = random.Random(seed)
     limit = rng.choice([""] * len(LIMITS) + LIMITS)
-    machines = 2 if limit == "displaced" else rng.choice([3, 3, 4])
+    machines = 2 if limit == "live_ttl_keys" else rng.choice([3, 3, 4])
     network = rng.choice(["ipv4", "ipv4", "ipv4", "ipv6", "nat"])
     plan = Plan(
         seed,
@@ -68,7 +68,7 @@ def choose(seed: int) -> Plan:
         seeds=rng.choice([1, 2, 2]),
         skew=0 if limit else rng.choice([0, 0, 0, 0, -3, 3]),
     )
-    if limit in ("ttl_keys", "displaced"):
+    if limit in ("ttl_keys", "live_ttl_keys"):
         # A state file can lag behind a delete by seconds. The guide then lets a lease return.
         plan = replace(plan, durable=0)
     return plan

@@ -1,6 +1,6 @@
 """The fixed runs. Each is a command line of run.py."""
 
-# The lanes run beside each other. Together they have every fault, and every limit but `displaced`,
+# The lanes run beside each other. Together they have every fault, and every limit but one,
 # which takes too long. Ballast travels without a secret, because unoptimised encryption is slow.
 CI = [
     [

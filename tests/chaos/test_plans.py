@@ -13,7 +13,7 @@ def test_the_fixed_runs_have_every_fault_and_limit():
     faults = [(one, fault) for one in FIXED for episode in episodes(one) for fault in episode]
     assert all(fault.suits(one) for one, fault in faults)
     assert {fault.name for _, fault in faults} == set(FAULTS)
-    assert {one.limit for one in FIXED} == {"", *LIMITS} - {"displaced"}
+    assert {one.limit for one in FIXED} == {"", *LIMITS} - {"live_ttl_keys"}
     assert any(one.old and one.secret and one.data_dirs for one in FIXED)
 
 

@@ -17,7 +17,7 @@ use crate::document::MAX_BYTES;
 use crate::document::parse::{Invalid, parse};
 use crate::entries::{self, Entry, Ttl};
 use crate::failure::{Code, Failure, Result};
-use crate::limits::{Bounds, first_displacing};
+use crate::limits::Bounds;
 use crate::output::{Output, tell};
 use crate::progress::Progress;
 use crate::text::{HOW_TO_CLEAR, count, holds_totals, quoted};
@@ -95,9 +95,7 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     let visit = start(join)?;
     let new = &document.entries;
     let bounds = Bounds::of(&visit)?;
-    let excess = visit.host().read(|host| {
-        bounds.first_excess(host.view(), new).or_else(|| first_displacing(host.view(), new))
-    })?;
+    let excess = visit.host().read(|host| bounds.first_excess(host.view(), new))?;
     if let Some((at, cause)) = excess {
         return Err(invalid(file, (document.lines[at], cause)));
     }

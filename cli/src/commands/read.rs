@@ -1,6 +1,6 @@
 //! `plasmid get`, `plasmid list` and `plasmid export`.
 
-use plasmid::{Config, View};
+use plasmid::View;
 use serde_json::Value;
 
 use crate::complete::{CUT_OFF, complete, complete_view};
@@ -63,15 +63,6 @@ pub(crate) fn export(
     let is_done = complete(visit)?;
     let view = visit.host().view()?;
     document::print(out, &entries::list(&view, owner, prefix)?)?;
-    let max = Config::default().remembered;
-    let is_full = view.shared_writes().filter(|write| write.end_ms.is_some()).count() >= max;
-    if is_full && owner.is_none() && visit.host().read(|host| host.reported_keys())?.is_none() {
-        let message = format!(
-            "keys may be missing, because only hosts without a clock have answered, which may \
-             keep only {max} with a TTL: add a node as --seed"
-        );
-        return Err(Failure::new(Code::NoCluster, message));
-    }
     is_done.then_some(()).ok_or_else(|| Failure::new(Code::NoCluster, CUT_OFF))
 }
 

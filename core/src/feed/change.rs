@@ -49,8 +49,7 @@ pub enum Change<'a> {
     /// The reader must discard all participants and their keys. The host's whole state follows.
     /// This happens when the host cannot continue from a cursor: the cursor belongs to another host
     /// or to an earlier process, or is so old that the host no longer knows which participants are
-    /// gone. It also happens if the reader may have missed a shared key that the host has dropped
-    /// because too many keys have a TTL.
+    /// gone.
     Reset,
 }
 

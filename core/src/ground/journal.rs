@@ -172,12 +172,6 @@ impl Journal {
         self.forgotten_before = self.push(0, CopyState::UNKNOWN);
     }
 
-    /// Like [`restart`](Journal::restart), but also counts as a change, which wakes the readers.
-    pub(crate) fn reset_readers(&mut self) {
-        self.changes += 1;
-        self.restart();
-    }
-
     /// Records that the host forgets a shared key. This invalidates the cursors before
     /// `changed_at`, the key's last change, because their readers have missed that change.
     pub(crate) fn note_forgotten_shared(&mut self, changed_at: u64) {

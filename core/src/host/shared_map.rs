@@ -13,9 +13,6 @@ impl Host {
     /// stays when this host leaves. With a `ttl`, each host hides the value once it has expired by
     /// that host's clock.
     ///
-    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
-    /// [`shared_dropped`](Host::shared_dropped) for what happens to further ones.
-    ///
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
     ///
@@ -75,12 +72,8 @@ impl Host {
         result
     }
 
-    /// The number of shared keys that this host has dropped from its gossip before they expired.
-    ///
-    /// A key is dropped if 65,536 keys with a TTL were written after it, and as many expire after
-    /// it. Deleted keys count too. A host that lacks such a key does not get it, and its readers
-    /// get [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps it
-    /// until it expires, up to 65,536 such keys.
+    /// The number of live shared keys that this host has forgotten, because writes from a clock
+    /// that is ahead have ended their TTLs. That takes 65,536 such writes.
     pub const fn shared_dropped(&self) -> u64 {
         self.data.state.shared_map.dropped_count()
     }

@@ -47,9 +47,8 @@ pub(super) struct Contest {
     /// Whether the held write is too far ahead of the clock now. The clock may have been set back
     /// since it was stored.
     pub(super) is_held_ahead: bool,
-    /// Whether the new write is a *stub*: one whose value has expired, and was freed.
-    pub(super) is_stub: bool,
-    /// Whether the held write is a stub, and the new one has a value that may still be live.
+    /// Whether the held write is a *stub*, whose value was freed as expired, and the new one has
+    /// a value that may still be live.
     pub(super) restores_value: bool,
 }
 
@@ -68,12 +67,11 @@ pub(super) fn rank(source: WriteSource, trust: Trust, contest: Contest) -> Rank 
     use Trust::{Ahead, Dead, Sound};
     use WriteSource::{File, Peer};
 
-    let Contest { order, held_mark, is_held_ahead, is_stub, restores_value } = contest;
+    let Contest { order, held_mark, is_held_ahead, restores_value } = contest;
     match (order, source, trust, held_mark) {
         (Ordering::Greater, ..) => Rank::Wins,
         // To peers, a withheld key is absent. They would send their write for ever if it lost.
-        (_, Peer, _, Some(Withheld::Ahead | Withheld::Dead)) => Rank::Unopposed,
-        (_, Peer, _, Some(Withheld::Displaced)) if !is_stub => Rank::Unopposed,
+        (_, Peer, _, Some(_)) => Rank::Unopposed,
         // The key was written again after the clock was corrected.
         (_, File, Sound, Some(Withheld::Ahead)) => Rank::Unopposed,
         (_, File, Sound, _) if is_held_ahead => Rank::Unopposed,
@@ -85,21 +83,6 @@ pub(super) fn rank(source: WriteSource, trust: Trust, contest: Contest) -> Rank 
     }
 }
 
-/// Where the host can keep the new write. Hosts gossip only a fixed number of deletes, and of keys
-/// with a TTL. An old write may not be among them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Shelf {
-    /// In the gossip. That always holds for a value without a TTL.
-    Gossiped,
-    /// Not in the gossip, but the value is live, and the host can keep it for its own readers. It
-    /// does so only with a clock, and for a write from a file, or one that wins.
-    LocalOnly,
-    /// The value is live, but the host already has too many `LocalOnly` values.
-    Nowhere,
-    /// Not in the gossip, and the write needs no other place: it is a delete, or has expired.
-    Ended,
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteVerdict {
     /// Store the write, with the [mark](Trust::mark) of its trust.
@@ -108,9 +91,6 @@ pub(super) enum WriteVerdict {
     KeepHeld,
     /// Drop the write, and raise the host's highest forgotten version to that of the write.
     Forget,
-    /// Like `Forget`, for a live value. If the host lacks the key, the readers of the change feed
-    /// have missed it, and start over.
-    ForgetLive,
     /// Drop the write, and tell the peer that it is dead.
     Object,
     /// Drop the write, because of this limit. The peer offers it again. For `state_bytes`, the
@@ -120,26 +100,24 @@ pub(super) enum WriteVerdict {
     RefuseAhead,
 }
 
-/// The second table. The first row that matches applies. `exceeds` is a limit of this host that
+/// The second table. The first row that matches applies. `is_kept` is false for a delete or an
+/// expired write that is too old for hosts to remember. `exceeds` is a limit of this host that
 /// storing the write would exceed.
 pub(super) fn verdict(
     source: WriteSource,
     trust: Trust,
     rank: Rank,
-    place: Shelf,
+    is_kept: bool,
     exceeds: Option<Limit>,
 ) -> WriteVerdict {
     use Rank::{Loses, Unopposed};
-    use Shelf::{Ended, LocalOnly, Nowhere};
     use Trust::{Ahead, Dead, Sound};
     use WriteSource::{File, Peer};
 
-    match (rank, source, trust, place, exceeds) {
+    match (rank, source, trust, is_kept, exceeds) {
         (Loses, ..) => WriteVerdict::KeepHeld,
         // Only an unopposed write is forgotten. One that wins must remove the older value.
-        (Unopposed, _, Sound, Ended, _) => WriteVerdict::Forget,
-        (Unopposed, Peer, Sound, LocalOnly | Nowhere, _) => WriteVerdict::ForgetLive,
-        (Unopposed, File, Sound, Nowhere, _) => WriteVerdict::Forget,
+        (Unopposed, _, Sound, false, _) => WriteVerdict::Forget,
         (_, File, ..) => WriteVerdict::Store,
         (_, Peer, Dead, ..) => WriteVerdict::Object,
         (_, Peer, Ahead, ..) => WriteVerdict::RefuseAhead,

@@ -7,12 +7,12 @@
 
 use crate::error::{Error, Limit};
 use crate::ground::outcome::Outcome;
-use crate::shared::admission::{self, Contest, Rank, Shelf, Trust, WriteSource, WriteVerdict};
+use crate::shared::admission::{self, Contest, Rank, Trust, WriteSource, WriteVerdict};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
 use crate::shared::losses::Overruled;
 use crate::shared::refusal::Refusal;
-use crate::shared::remembered::{Expiring, Retention};
+use crate::shared::remembered::Retention;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::Op;
 use crate::wire::ledger::{LedgerObjection, Span};
@@ -99,9 +99,9 @@ pub(super) fn admit(
         Some(held) => admission::rank(source, trust, contest(keys, new, &write, held)),
         None => Rank::Unopposed,
     };
-    let place = place(keys, short, new.version, &write);
+    let is_kept = keys.remembered().would_keep(short, Retention::new(new.version, &write, None));
 
-    match admission::verdict(source, trust, rank, place, exceeds) {
+    match admission::verdict(source, trust, rank, is_kept, exceeds) {
         WriteVerdict::Store => {
             if source == WriteSource::Peer {
                 if let Some(held) = held
@@ -112,13 +112,6 @@ pub(super) fn admit(
                 keys.index.counts.changes += 1;
             }
             keys.put_admitted(short, &SharedKey { withheld: trust.mark(), ..*new }, &write);
-            if source == WriteSource::Peer && write.end_ms > 0 {
-                keys.note_arrival(Expiring {
-                    end_ms: write.expiry_ms(),
-                    version: new.version,
-                    short,
-                });
-            }
         }
         WriteVerdict::KeepHeld => {
             let is_repeat = held.is_some_and(|held| held.bytes == new.bytes);
@@ -143,12 +136,6 @@ pub(super) fn admit(
             }
         }
         WriteVerdict::Forget => keys.ledger_mut().note_forgotten(new.version),
-        WriteVerdict::ForgetLive => {
-            if held.is_none() {
-                keys.note_missed(new.version);
-            }
-            keys.ledger_mut().note_forgotten(new.version);
-        }
         WriteVerdict::Object => {
             if let (Some(peer), Some(objection)) = (peer, objection) {
                 keys.ledger_mut().object(peer, objection);
@@ -219,23 +206,10 @@ fn contest(
         order,
         held_mark: held.withheld,
         is_held_ahead: keys.read().too_far_ahead(held.version).is_some(),
-        is_stub: write.is_stub(),
         restores_value: order.is_eq()
             && held.write().is_some_and(|held| held.is_stub())
             && write.value.is_some()
             && !keys.index.has_surely_expired(keys.read(), write.end_ms, new.version),
-    }
-}
-
-fn place(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Shelf {
-    if keys.remembered().would_keep(short, Retention::new(version, write, None)) {
-        Shelf::Gossiped
-    } else if write.value.is_none() || write.end_ms <= keys.read().now_ms() {
-        Shelf::Ended
-    } else if keys.remembered().would_withhold(short, write.end_ms) {
-        Shelf::LocalOnly
-    } else {
-        Shelf::Nowhere
     }
 }
 

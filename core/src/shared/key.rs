@@ -14,8 +14,6 @@ use crate::wire::shared::{SharedValue, TIE_BITS, tie};
 /// The reason why a host stores a shared key, but does not gossip it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Withheld {
-    /// The key is live, but hosts gossip only the keys with a TTL that are newest or expire last.
-    Displaced,
     /// The time of the write is too far ahead of the host's clock.
     Ahead,
     /// The value is *set aside* (kept but hidden), because a since forgotten write replaced it.

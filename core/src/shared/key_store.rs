@@ -21,8 +21,7 @@ const HEAD_LEN: usize = MARKS_LEN + 5;
 /// The number of records that a scan prefetches. They lie in write order, so a scan jumps around.
 const LOAD_AHEAD: usize = 32;
 
-const WITHHELD: [Option<Withheld>; 4] =
-    [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
+const WITHHELD: [Option<Withheld>; 3] = [None, Some(Withheld::Ahead), Some(Withheld::Dead)];
 
 /// The bit of the marks for [`SharedKey::is_early`]. The lower bits are an index into [`WITHHELD`].
 const EARLY: u8 = 4;

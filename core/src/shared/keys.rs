@@ -1,10 +1,6 @@
 //! Stores, expires and forgets the shared keys. Each change updates the memory usage, the *sketch*
 //! (the summary that peers compare) and the *journal* (the log for *readers* of the change feed). A
 //! *stub* is an expired write without its value. It is *early* if not expired by this host's clock.
-//!
-//! All hosts must stop gossiping the same keys, or they would resend them to each other forever.
-//! But a host need not erase such a key. It *withholds* the key: for its peers the key is gone, and
-//! the host still stores it.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -84,8 +80,6 @@ pub(crate) struct KeyIndex {
     pub(super) own_span: OwnSpan,
     /// The time up to which the journal contains the expiries.
     feed_ms: u64,
-    /// The highest version of a live key with a TTL that arrived too late to be stored.
-    newest_missed: u64,
     pub(super) losses: Losses,
     pub(super) counts: KeyCounts,
     pub(super) events: Events<WatchedWrite>,
@@ -189,22 +183,13 @@ impl<'a> Keys<'a> {
         self.view.refusals.add(refusal, self.ground.env.now_ms().unwrap_or(0));
     }
 
-    /// Records that a write with a TTL has arrived from a peer. Resets all readers if the host may
-    /// have missed other such writes for good.
-    pub(super) fn note_arrival(&mut self, key: Expiring) {
-        let now_ms = self.read().now_ms();
-        if self.index.remembered.note_arrival(key, now_ms) {
-            self.ground.journal.reset_readers();
+    /// Checks that one more key fits into `ttl_keys`, unless the held write counts already.
+    pub(super) fn check_ttl_room(&mut self, held_end_ms: u64, now_ms: u64) -> Result<(), Error> {
+        if held_end_ms > now_ms {
+            return Ok(());
         }
-    }
-
-    /// Makes all readers start over, because a live value with `version` was not stored. Does
-    /// nothing if they have already started over for this version or a newer one.
-    pub(super) fn note_missed(&mut self, version: u64) {
-        if version > self.index.newest_missed {
-            self.index.newest_missed = version;
-            self.ground.journal.reset_readers();
-        }
+        let count = self.index.remembered.count_running(now_ms) + 1;
+        Limit::TtlKeys.check(count, 0, self.env().config.limits.ttl_keys)
     }
 
     /// Queues a `WatchedWrite`, if the key is watched.
@@ -444,10 +429,8 @@ impl Keys<'_> {
     /// Replaces an expired value by its [stub](super::stubs).
     fn free(&mut self, short: ShortId) {
         let Some(held) = self.get(short) else { return };
-        match held.withheld {
-            Some(Withheld::Displaced) => return self.forget(short),
-            Some(Withheld::Ahead | Withheld::Dead) => return,
-            None => {}
+        if held.withheld.is_some() {
+            return;
         }
         let Some(write) = held.write() else { return };
         let key = held.key.to_vec();
@@ -464,22 +447,10 @@ impl Keys<'_> {
 
 // Withholding and forgetting.
 impl Keys<'_> {
-    /// Stops gossiping the deleted and the expiring keys beyond `Config::remembered`. Those that
-    /// still have a value are withheld and count as dropped. The others are forgotten.
+    /// Forgets the deleted and the expired keys that hosts no longer remember.
     pub(super) fn forget_surplus(&mut self) {
-        while let Some((version, short)) = self.index.remembered.take_surplus() {
+        while let Some((version, short)) = self.index.remembered.surplus() {
             self.view.ledger.note_forgotten(version);
-            let held = self.get(short).map(|held| SharedKey { is_hidden: false, ..held });
-            let is_live = held.is_some_and(|held| self.read().value(&held).is_some());
-            self.index.losses.dropped += u64::from(is_live);
-            // Without a clock, a withheld key might never expire.
-            if is_live && self.env().clock.is_some() {
-                self.mark(short, Some(Withheld::Displaced), false);
-            } else {
-                self.forget(short);
-            }
-        }
-        while let Some(short) = self.index.remembered.spare_displaced() {
             self.forget(short);
         }
     }
@@ -490,6 +461,7 @@ impl Keys<'_> {
         if self.read().value_at(&copy, || self.index.feed_ms).is_some()
             && let Some(write) = copy.write()
         {
+            self.index.losses.dropped += u64::from(self.read().value(&copy).is_some());
             let kind = ForgottenKind::Shared(copy.key.into());
             self.ground.journal.note_forgotten(write.writer, 0, kind);
         }
@@ -504,8 +476,7 @@ impl Keys<'_> {
             return Vec::new();
         }
         let ahead = self.read().keys().filter(|(_, copy)| {
-            matches!(copy.withheld, None | Some(Withheld::Displaced))
-                && self.read().too_far_ahead(copy.version).is_some()
+            copy.withheld.is_none() && self.read().too_far_ahead(copy.version).is_some()
         });
         let ahead: Vec<ShortId> = ahead.map(|(short, _)| short).collect();
         for short in &ahead {

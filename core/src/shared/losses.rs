@@ -1,4 +1,4 @@
-//! Counts the shared writes that were lost to wrong clocks or to limits.
+//! Counts the shared writes that were lost to wrong clocks.
 
 use alloc::vec::Vec;
 
@@ -58,7 +58,7 @@ impl Untimed {
 /// The problems with shared keys that the program should know of.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
-    /// The number of keys that the limit on keys with a TTL has dropped before they expired.
+    /// The number of live keys that hosts have forgotten, because a wrong clock has ended them.
     pub(crate) dropped: u64,
     pub(crate) overruled_count: u64,
     pub(crate) last_overruled: Overruled,

@@ -2,15 +2,14 @@
 //! time, after which hosts hide the value.
 //!
 //! A deleted key is kept as a tombstone, so that hosts that missed the delete learn of it. Every
-//! host keeps the same fixed number of the newest tombstones, regardless of their age. Of the keys
-//! with a TTL, it keeps that number of the last written, and that number of the last to expire. No
-//! rule reads a clock. So hosts that are in sync forget the same keys, and do not send them to each
-//! other. A host can still store a live value outside both groups. That value is *displaced*, and
-//! *withheld* from gossip.
+//! host keeps the same fixed number of the newest tombstones, regardless of their age. It keeps
+//! that number of the last written keys with a TTL, which are the *recent* ones. An *older* key
+//! stays while it ends after the oldest recent one was written, so a live key is never forgotten.
+//! No rule reads a clock. So hosts that are in sync forget the same keys, and do not send them to
+//! each other.
 
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::vec::Vec;
-use core::ops::RangeInclusive;
+use alloc::collections::BTreeSet;
+use core::ops::{Range, RangeInclusive};
 
 use crate::shared::key::Withheld;
 use crate::wire::shared::{SharedValue, time_of};
@@ -41,7 +40,7 @@ impl Retention {
         self.has_value && self.end_ms == 0 && self.withheld.is_none()
     }
 
-    /// The key's item for the two rankings of [`Remembered`], if it has a TTL and is gossiped.
+    /// The key's item for the lists of [`Remembered`], if it has a TTL and is gossiped.
     fn ranked(&self, short: ShortId) -> Option<Expiring> {
         (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
     }
@@ -60,9 +59,11 @@ pub(crate) struct Expiring {
 }
 
 impl Expiring {
-    /// The first key that expires after `time_ms`.
-    const fn after(time_ms: u64) -> Self {
-        Expiring { end_ms: time_ms.saturating_add(1), version: 0, short: 0 }
+    /// The keys that expire between two times, given in either order. The earlier time is
+    /// exclusive, and the later one inclusive.
+    fn between(one_ms: u64, other_ms: u64) -> Range<Self> {
+        let after = |ms: u64| Expiring { end_ms: ms.saturating_add(1), version: 0, short: 0 };
+        after(one_ms.min(other_ms))..after(one_ms.max(other_ms))
     }
 
     const fn by_version(self) -> ByVersion {
@@ -78,36 +79,39 @@ struct ByVersion {
     end_ms: u64,
 }
 
-/// A sorted map whose greatest keys are *on top*, up to a fixed number.
-#[derive(Debug, Default)]
-struct Ranking<K, V> {
-    top: BTreeMap<K, V>,
-    /// The other keys. It is empty unless `top` is full.
-    rest: BTreeMap<K, V>,
+impl ByVersion {
+    const fn by_end(self) -> Expiring {
+        Expiring { end_ms: self.end_ms, version: self.version, short: self.short }
+    }
 }
 
-impl<K: Copy + Ord, V> Ranking<K, V> {
-    /// Adds a new key. If `top` then exceeds `max`, moves its lowest key to `rest` and returns it.
-    fn insert(&mut self, key: K, value: V, max: usize) -> Option<K> {
-        self.top.insert(key, value);
-        if self.top.len() <= max {
-            return None;
-        }
-        let (key, value) = self.top.pop_first()?;
-        self.rest.insert(key, value);
-        Some(key)
+/// Keys with a TTL, in both orders.
+#[derive(Debug, Default)]
+struct ExpiringKeys {
+    by_version: BTreeSet<ByVersion>,
+    by_end: BTreeSet<Expiring>,
+}
+
+impl ExpiringKeys {
+    fn len(&self) -> usize {
+        self.by_end.len()
     }
 
-    fn remove(&mut self, key: &K) {
-        match self.top.remove(key) {
-            Some(_) => self.top.extend(self.rest.pop_last()),
-            None => drop(self.rest.remove(key)),
-        }
+    fn insert(&mut self, key: Expiring) {
+        self.by_version.insert(key.by_version());
+        self.by_end.insert(key);
     }
 
-    /// The lowest key on top, if there are at least `len`.
-    fn lowest(&self, len: usize) -> Option<K> {
-        if self.top.len() >= len { self.top.keys().next().copied() } else { None }
+    fn remove(&mut self, key: Expiring) -> bool {
+        self.by_version.remove(&key.by_version()) && self.by_end.remove(&key)
+    }
+
+    fn oldest(&self) -> Option<Expiring> {
+        self.by_version.first().map(|key| key.by_end())
+    }
+
+    fn newest(&self) -> Option<Expiring> {
+        self.by_version.last().map(|key| key.by_end())
     }
 }
 
@@ -123,26 +127,20 @@ pub(crate) struct Remembered {
     pub(crate) permanent: u64,
     /// The deleted keys that had no TTL, sorted by version.
     deleted: Sorted,
-    /// The keys with a TTL, each with the time at which it has arrived from a peer, or 0. They stay
-    /// here when deleted, so that short-lived keys do not displace the tombstones in `deleted`.
-    by_version: Ranking<ByVersion, u64>,
-    /// The keys of `by_version`, sorted by expiry time. An expired key ranks below all live ones.
-    by_end: Ranking<Expiring, ()>,
-    /// The keys that have lost their place on top of one ranking, and may have none in the other.
-    demoted: Vec<Expiring>,
+    /// The last written keys with a TTL. They stay here when deleted, so that short-lived keys do
+    /// not displace the tombstones in `deleted`.
+    recent: ExpiringKeys,
+    /// The other keys with a TTL. There are none unless `recent` is full.
+    older: ExpiringKeys,
+    /// The number of the recent and the older keys that expire after `counted_ms`.
+    running: u64,
+    counted_ms: u64,
     /// The keys with a TTL that have a value, withheld or not.
     values: BTreeSet<Expiring>,
-    /// The keys that are [`Withheld::Displaced`], sorted by expiry time.
-    displaced: Sorted,
     /// The keys that are [`Withheld::Ahead`], sorted by version.
     ahead: Sorted,
     /// The keys that are [`Withheld::Dead`], sorted by version.
     dead: Sorted,
-    /// The latest time of arrival in `by_version`.
-    last_arrival_ms: u64,
-    /// The value of `last_arrival_ms` when [`note_arrival`](Remembered::note_arrival) last found a
-    /// gap. Arrivals up to then are no evidence of another gap.
-    gap_ms: u64,
 }
 
 impl Remembered {
@@ -173,18 +171,24 @@ impl Remembered {
     }
 
     fn rank(&mut self, before: Option<Expiring>, after: Option<Expiring>) {
-        if let Some(key) = after {
-            let old = self.by_version.insert(key.by_version(), 0, self.max);
-            if let Some(ByVersion { version, short, end_ms }) = old {
-                self.demoted.push(Expiring { end_ms, version, short });
-            }
-            if let Some(old) = self.by_end.insert(key, (), self.max) {
-                self.demoted.push(old);
+        if let Some(key) = before {
+            self.running -= u64::from(key.end_ms > self.counted_ms);
+            if !self.recent.remove(key) {
+                self.older.remove(key);
+            } else if let Some(next) = self.older.newest() {
+                self.older.remove(next);
+                self.recent.insert(next);
             }
         }
-        if let Some(key) = before {
-            self.by_version.remove(&key.by_version());
-            self.by_end.remove(&key);
+        if let Some(key) = after {
+            self.running += u64::from(key.end_ms > self.counted_ms);
+            self.recent.insert(key);
+            if self.recent.len() > self.max
+                && let Some(oldest) = self.recent.oldest()
+            {
+                self.recent.remove(oldest);
+                self.older.insert(oldest);
+            }
         }
     }
 
@@ -195,7 +199,6 @@ impl Remembered {
             set(&mut self.values, retention.expiring(short), is_listed);
         }
         match withheld {
-            Some(Withheld::Displaced) => set(&mut self.displaced, (end_ms, short), is_listed),
             Some(Withheld::Ahead) => set(&mut self.ahead, (version, short), is_listed),
             Some(Withheld::Dead) => set(&mut self.dead, (version, short), is_listed),
             None if end_ms > 0 => {}
@@ -209,12 +212,19 @@ impl Remembered {
     /// keys with a TTL, or the deleted ones if `end_ms` is 0.
     fn oldest(&self, end_ms: u64, len: usize) -> Option<(u64, ShortId)> {
         if end_ms > 0 {
-            self.by_version.lowest(len).map(|key| (key.version, key.short))
+            let oldest = self.recent.oldest().filter(|_| self.recent.len() >= len);
+            oldest.map(|key| (key.version, key.short))
         } else if self.deleted.len() >= len {
             self.deleted.first().copied()
         } else {
             None
         }
+    }
+
+    /// The time at which the oldest recent key was written. Older keys that end by then have
+    /// expired, whatever the clock of this host says.
+    fn horizon_ms(&self) -> u64 {
+        self.recent.oldest().map_or(0, |oldest| time_of(oldest.version))
     }
 
     /// Returns whether a write would be gossiped rather than forgotten immediately.
@@ -223,16 +233,21 @@ impl Remembered {
         // version.
         let is_recent = || {
             let oldest = self.oldest(retention.end_ms, self.max);
-            oldest.is_none_or(|oldest| oldest <= (retention.version, short))
+            self.max > 0 && oldest.is_none_or(|oldest| oldest <= (retention.version, short))
         };
-        let is_lasting = |key| self.by_end.lowest(self.max).is_none_or(|lowest| lowest <= key);
-        retention.is_permanent()
-            || self.max > 0 && (is_recent() || retention.ranked(short).is_some_and(is_lasting))
+        retention.is_permanent() || is_recent() || retention.end_ms > self.horizon_ms()
     }
 
-    /// Returns whether there is room for a displaced value that expires at `end_ms`.
-    pub(crate) fn would_withhold(&self, short: ShortId, end_ms: u64) -> bool {
-        self.displaced.len() < self.max || self.displaced.first() < Some(&(end_ms, short))
+    /// Counts the keys whose TTL has not ended at `now_ms`, deleted or not.
+    pub(crate) fn count_running(&mut self, now_ms: u64) -> u64 {
+        let passed = self.gossiped_between(self.counted_ms, now_ms).count() as u64;
+        if now_ms > self.counted_ms {
+            self.running -= passed;
+        } else {
+            self.running += passed;
+        }
+        self.counted_ms = now_ms;
+        self.running
     }
 
     /// Returns the version that a delete or an expiring write must exceed in order not to be
@@ -247,33 +262,18 @@ impl Remembered {
         if self.oldest(end_ms, self.max / 2).is_none() {
             return 0;
         }
-        let newest = if end_ms > 0 { self.newest() } else { self.deleted.last().map(|it| it.0) };
-        newest.unwrap_or(0)
-    }
-
-    /// The highest version of a key with a TTL.
-    fn newest(&self) -> Option<u64> {
-        self.by_version.top.keys().next_back().map(|newest| newest.version)
-    }
-
-    /// Returns the next key to forget, which the caller must remove or withhold.
-    pub(crate) fn take_surplus(&mut self) -> Option<(u64, ShortId)> {
-        while let Some(key) = self.demoted.pop() {
-            if self.by_version.rest.contains_key(&key.by_version())
-                && self.by_end.rest.contains_key(&key)
-            {
-                return Some((key.version, key.short));
-            }
+        match end_ms {
+            0 => self.deleted.last().map_or(0, |(version, _)| *version),
+            _ => self.recent.newest().map_or(0, |newest| newest.version),
         }
-        self.oldest(0, self.max.saturating_add(1))
     }
 
-    /// Returns the displaced key that expires first, if there are too many.
-    pub(crate) fn spare_displaced(&self) -> Option<ShortId> {
-        if self.displaced.len() <= self.max {
-            return None;
+    /// Returns the next key to forget, with its version.
+    pub(crate) fn surplus(&self) -> Option<(u64, ShortId)> {
+        match self.older.by_end.first() {
+            Some(key) if key.end_ms <= self.horizon_ms() => Some((key.version, key.short)),
+            _ => self.oldest(0, self.max.saturating_add(1)),
         }
-        self.displaced.first().map(|(_, short)| *short)
     }
 
     /// The number of keys that are [`Withheld::Ahead`].
@@ -297,33 +297,9 @@ impl Remembered {
         self.ahead.first().copied()
     }
 
-    /// Records that a write with a TTL has arrived from a peer. Returns whether there may be a gap:
-    /// keys that the peers have dropped before this host got them.
-    ///
-    /// A gap arises when a host catches up from a peer whose `by_version` is full. The oldest key
-    /// in the host's own list then arrived after all others had been written. To allow for skewed
-    /// clocks, it is enough that this key arrived in the second half of the time the list covers.
-    pub(crate) fn note_arrival(&mut self, key: Expiring, now_ms: u64) -> bool {
-        let newest_ms = self.newest().map_or(0, time_of);
-        let recent = &mut self.by_version.top;
-        if let Some(arrival_ms) = recent.get_mut(&key.by_version()) {
-            *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
-            self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
-        }
-        if recent.len() >= self.max
-            && let Some((oldest, &arrival_ms)) = recent.first_key_value()
-            && arrival_ms > self.gap_ms
-            && arrival_ms >= time_of(oldest.version).midpoint(newest_ms)
-        {
-            self.gap_ms = self.last_arrival_ms;
-            return true;
-        }
-        false
-    }
-
     /// The approximate memory of the keys without a value, in bytes.
     pub(crate) fn valueless_memory(&self) -> usize {
-        let with_ttl = self.by_end.top.len() + self.by_end.rest.len() + self.displaced.len();
+        let with_ttl = self.recent.len() + self.older.len();
         DELETED_BYTES * self.deleted.len()
             + EXPIRED_BYTES * with_ttl.saturating_sub(self.values.len())
     }
@@ -336,16 +312,18 @@ impl Remembered {
     /// Returns the values that expire between two times, given in either order. The earlier time is
     /// exclusive, and the later one inclusive.
     pub(crate) fn expiring_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
-        self.values.range(Expiring::after(one.min(other))..Expiring::after(one.max(other))).copied()
+        self.values.range(Expiring::between(one, other)).copied()
     }
 
     /// Like [`expiring_between`](Remembered::expiring_between), for the gossiped keys that have no
     /// value.
     pub(crate) fn valueless_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
-        let from = Expiring::after(one.min(other));
-        let to = Expiring::after(one.max(other));
-        let keys = self.by_end.rest.range(from..to).chain(self.by_end.top.range(from..to));
-        keys.map(|(key, ())| *key).filter(|key| !self.values.contains(key))
+        self.gossiped_between(one, other).filter(|key| !self.values.contains(key))
+    }
+
+    fn gossiped_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
+        let range = Expiring::between(one, other);
+        self.older.by_end.range(range.clone()).chain(self.recent.by_end.range(range)).copied()
     }
 }
 
@@ -366,24 +344,29 @@ mod tests {
         Retention { version, end_ms, has_value, withheld: None }
     }
 
+    /// The version of a write at this time.
+    const fn at(time_ms: u64) -> u64 {
+        time_ms << crate::wire::shared::HASH_BITS
+    }
+
     #[test]
     fn deleted_and_expiring_keys_have_separate_limits() {
         let mut all = Remembered::new(1);
-        all.change(1, None, Some(retention(10, 0, false)));
-        all.change(2, None, Some(retention(20, 500, true)));
-        all.change(3, None, Some(retention(30, 0, true)));
-        assert_eq!((all.permanent, all.take_surplus()), (1, None));
-        assert!(!all.would_keep(4, retention(9, 0, false)), "the delete is older");
-        assert!(all.would_keep(4, retention(11, 0, false)));
-        assert!(!all.would_keep(4, retention(11, 500, false)), "it is older than the expiring key");
-        assert!(all.would_keep(4, retention(11, 501, false)), "it expires later");
-        assert!(all.would_keep(4, retention(1, 0, true)), "hosts never forget it");
+        all.change(1, None, Some(retention(at(10), 0, false)));
+        all.change(2, None, Some(retention(at(20), 500, true)));
+        all.change(3, None, Some(retention(at(30), 0, true)));
+        assert_eq!((all.permanent, all.surplus()), (1, None));
+        assert!(!all.would_keep(4, retention(at(9), 0, false)), "the delete is older");
+        assert!(all.would_keep(4, retention(at(11), 0, false)));
+        assert!(!all.would_keep(4, retention(at(11), 20, false)), "it has ended");
+        assert!(all.would_keep(4, retention(at(11), 21, false)), "it may be live");
+        assert!(all.would_keep(4, retention(at(1), 0, true)), "hosts never forget it");
 
-        all.change(2, Some(retention(20, 500, true)), Some(retention(21, 500, false)));
-        all.change(4, None, Some(retention(15, 900, true)));
-        assert_eq!(all.take_surplus(), None, "one was written last, and one expires last");
-        all.change(5, None, Some(retention(22, 600, true)));
-        assert_eq!(all.take_surplus(), Some((21, 2)));
+        all.change(4, None, Some(retention(at(499), 900, true)));
+        assert_eq!(all.surplus(), None);
+        all.change(5, None, Some(retention(at(500), 600, true)));
+        assert_eq!(all.surplus(), Some((at(20), 2)));
+        assert_eq!([599, 600, 499, 900].map(|now_ms| all.count_running(now_ms)), [2, 1, 3, 0]);
     }
 
     /// Two hosts can delete a key at the same time. Then the versions of the deletes can be equal.

@@ -95,8 +95,8 @@ pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool
             .is_some_and(|theirs| theirs.outline != map.view.ledger.spans.outline())
 }
 
-/// Whether to send the flag `lasting`: at its limit on keys with a TTL, this host also keeps those
-/// that expire last. A peer of 0.1.5 sends those only after this flag. A host that no node runs
+/// Whether to send the flag `lasting`: this host also keeps old keys with a TTL while they may be
+/// live. A peer of 0.1.5 sends those only after this flag. A host that no node runs
 /// omits it until it has that many shared keys.
 pub(crate) fn keeps_lasting(map: SharedRef<'_>) -> bool {
     map.env.is_node() || map.view.len() >= map.env.config.remembered

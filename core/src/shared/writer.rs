@@ -135,6 +135,11 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let now = self.write_time();
         let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
         let end_ms = ttl.map_or(0, end_ms);
+        if end_ms > 0 {
+            let held = self.writes.newest(self.keys.read(), key);
+            let held_end_ms = held.and_then(|held| held.write()).map_or(0, |it| it.expiry_ms());
+            self.keys.check_ttl_room(held_end_ms, millis(now))?;
+        }
         self.write(0, Unversioned { key, value: Some(value), end_ms, now })
     }
 

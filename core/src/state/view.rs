@@ -18,7 +18,7 @@ use crate::maps::log::subject::Update;
 use crate::maps::participant::Participant;
 use crate::maps::senders::Moment;
 use crate::random;
-use crate::shared::key::{SharedKey, Withheld};
+use crate::shared::key::SharedKey;
 use crate::shared::view::{SharedRef, SharedView};
 use crate::sketch::FullSketch;
 use crate::state::held::Held;
@@ -234,14 +234,10 @@ impl View {
         }
     }
 
-    /// Returns a shared key as the peer may see it, or `None` if the peer asked only for others. A
-    /// key that is not gossiped because too many keys have a TTL is still shown to a visitor that
-    /// asks for it. That is safe, because a visitor passes nothing on.
+    /// Returns a shared key, unless the peer has asked only for others.
     #[inline]
     fn for_peer<'a>(&self, key: SharedKey<'a>) -> Option<SharedKey<'a>> {
-        let Some(scope) = &self.peer_scope else { return Some(key) };
-        let withheld = key.withheld.filter(|reason| *reason != Withheld::Displaced);
-        scope.has(key.key).then_some(SharedKey { withheld, ..key })
+        self.peer_scope.as_ref().is_none_or(|scope| scope.has(key.key)).then_some(key)
     }
 
     /// Returns the partly received update of a participant or of a shared key.

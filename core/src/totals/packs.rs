@@ -7,7 +7,6 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::hash::BuildHasher as _;
 
-use crate::shared::key::Withheld;
 use crate::state::view::View;
 use crate::totals::index::TotalsIndex;
 use crate::totals::pace::IDLE_MS;
@@ -197,19 +196,17 @@ impl Packs {
         Some(old.ids)
     }
 
-    /// Forgets the packs that have expired with all their records, and those that the host no
-    /// longer gossips because it has too many keys with a TTL.
+    /// Forgets the packs that have expired with all their records, and those whose keys are gone.
     pub(super) fn drop_gone(&mut self, index: &mut TotalsIndex, view: &View) {
         let now_ms = view.shared().now_ms();
         self.prefixes.retain(|prefix, packs| {
             packs.retain(|number, pack| {
                 let is_gone = if pack.last_expiry_ms <= now_ms {
                     pack.is_free(&index.records)
-                } else if let Some(held) = view.shared().key(&text::key(prefix, *number)) {
-                    held.withheld == Some(Withheld::Displaced)
                 } else {
                     // An own write is missing from the view until the state file has it.
-                    pack.since_ms + IDLE_MS <= view.env.elapsed_ms
+                    view.shared().key(&text::key(prefix, *number)).is_none()
+                        && pack.since_ms + IDLE_MS <= view.env.elapsed_ms
                 };
                 if is_gone {
                     pack.release(&mut index.records);

@@ -29,7 +29,6 @@ pub(crate) struct Checks {
     overruled_writes: u64,
     revived_keys: u64,
     ignored_calls: u64,
-    dropped_keys: u64,
     /// The number of keys that were too far ahead of the host's clock at the last check.
     keys_ahead: u64,
     /// Whether the host had keys set aside at the last check.
@@ -120,20 +119,8 @@ impl Checks {
 // The checks that only a node adds. The program of another host reads the host's counters instead.
 impl Checks {
     pub(crate) fn run_for_node(&mut self, state: &State, queue: &mut WarningQueue) {
-        self.check_dropped_keys(state, queue);
         self.check_keys_ahead(state, queue);
         self.check_set_aside(state, queue);
-    }
-
-    fn check_dropped_keys(&mut self, state: &State, queue: &mut WarningQueue) {
-        let total = state.shared_map.dropped_count();
-        if total > self.dropped_keys {
-            let count = total - self.dropped_keys;
-            let warning = Warning::DroppedKeys { count, max: state.env.config.remembered };
-            if queue.add(warning, state.env.elapsed_ms) {
-                self.dropped_keys = total;
-            }
-        }
     }
 
     fn check_keys_ahead(&mut self, state: &State, queue: &mut WarningQueue) {

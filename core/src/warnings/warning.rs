@@ -69,8 +69,6 @@ pub enum Warning {
     CannotSave { reason: String },
 
     // Of nodes.
-    /// The limit `max` on keys with a TTL has dropped keys before they expired.
-    DroppedKeys { count: u64, max: usize },
     /// In all, `count` keys are too far ahead of the host's clock.
     KeysAhead { count: u64 },
     /// In all, the host hides `count` old values that the cluster has deleted or replaced.
@@ -130,7 +128,6 @@ impl Warning {
             Warning::CannotSend(_) => "budget",
             Warning::CannotPublish(_) => "card",
             Warning::CannotSave { .. } => "file",
-            Warning::DroppedKeys { .. } => "dropped keys",
             Warning::KeysAhead { .. } => "keys ahead",
             Warning::SetAside { .. } => "set aside",
             Warning::Renamed { .. } => "renamed",
@@ -288,12 +285,6 @@ impl fmt::Display for Warning {
             Warning::CannotSave { reason } => {
                 write!(f, "the gossiper cannot save its host: {reason}")
             }
-            Warning::DroppedKeys { count, max } => write!(
-                f,
-                "{count} shared keys were dropped from the gossip before they expired, because it \
-                 carries only {max} unexpired keys with a TTL, deleted or not. Nodes that lack \
-                 these keys will not get them. Write fewer keys with a TTL, or use shorter TTLs"
-            ),
             Warning::KeysAhead { count } => write!(
                 f,
                 "{count} shared keys were written far ahead of this machine's clock, so this node \

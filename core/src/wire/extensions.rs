@@ -49,7 +49,7 @@ pub(crate) struct Extensions<'a> {
     pub(crate) notice: Option<&'a Notice>,
     pub(crate) scope: Option<&'a Scope>,
     pub(crate) rates: Option<Rates>,
-    /// Whether the sender, when it has too many shared keys, also keeps those that expire last.
+    /// Whether the sender, when it has too many shared keys, also keeps those that may be live.
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
     /// Whether this first message of a round is part of a *sweep*, which compares two states range

@@ -58,9 +58,6 @@ impl Shared<'_> {
     /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
     /// the deadline. Without a node, the TTL counts from the last [`Host::tick`].
     ///
-    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
-    /// [`dropped`](Shared::dropped).
-    ///
     /// # Errors
     ///
     /// Same as [`set`](Shared::set).
@@ -147,9 +144,8 @@ impl Shared<'_> {
         Ok(self.len()? == 0)
     }
 
-    /// Returns the number of keys that this host has dropped from its gossip before they expired,
-    /// because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not
-    /// get it. [`plasmid_core::Host::shared_dropped`] has the details.
+    /// The number of live keys that this host has forgotten, because 65,536 writes from a clock
+    /// that is ahead have ended their TTLs.
     ///
     /// # Errors
     ///

@@ -246,11 +246,6 @@ impl NodeBuilder {
         let NodeOptions { seeds, zone, gateway, mut config, .. } = options;
         // A visitor must not evict: that would write to its own map, and so make it a member.
         config.evict_after = None;
-        if self.scope.is_some() && self.purpose == Purpose::Visit {
-            // Lift the limit on deleted and expiring keys. A visitor with a scope also receives the
-            // keys that members store but no longer gossip.
-            config.remembered = usize::MAX;
-        }
         Ok(NodeOptions {
             id: Some(visitor_id()?),
             listen: Some(String::new()),

@@ -6,7 +6,7 @@ use plasmid_core::Limits;
 pub(super) type Published = (Vec<u8>, Vec<(String, u64)>);
 
 /// The names and values of the limits that all members should agree on.
-fn named(limits: &Limits) -> [(&'static str, u64); 10] {
+fn named(limits: &Limits) -> [(&'static str, u64); 11] {
     [
         ("key_bytes", limits.key_bytes),
         ("value_bytes", limits.value_bytes),
@@ -14,6 +14,7 @@ fn named(limits: &Limits) -> [(&'static str, u64); 10] {
         ("participants", limits.participants),
         ("keys_per_participant", limits.keys_per_participant),
         ("shared_keys", limits.shared_keys),
+        ("ttl_keys", limits.ttl_keys),
         ("participant_bytes", limits.participant_bytes),
         ("state_bytes", limits.state_bytes),
         ("fragment_bytes", limits.fragment_bytes),

@@ -28,7 +28,6 @@ struct MetricsSample {
     problems: u64,
     skipped: u64,
     shared_refusals: u64,
-    shared_dropped: u64,
     storage_errors: u64,
 }
 
@@ -196,11 +195,6 @@ const METRICS: &[Metric] = &[
         series: &[series("shared_refusals", |s| s.shared_refusals)],
     },
     Metric {
-        name: "shared_dropped_total",
-        help: "The keys that the limit on keys with a TTL has dropped from the gossip.",
-        series: &[series("shared_dropped", |s| s.shared_dropped)],
-    },
-    Metric {
         name: "storage_errors_total",
         help: "The failed attempts to write to the state file or the data directory.",
         series: &[series("storage_errors", |s| s.storage_errors)],
@@ -257,7 +251,6 @@ fn sample_host(host: &plasmid_core::Host) -> MetricsSample {
         refused: host.refused_messages(),
         skipped: host.skipped(),
         shared_refusals: host.shared_refusals(),
-        shared_dropped: host.shared_dropped(),
         ..MetricsSample::default()
     };
     for member in host.view().participants().iter().filter(|one| one.status() == Status::Present) {

@@ -287,6 +287,14 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         text: "The number of shared keys without a TTL. Only local writes are refused.",
     },
     OptionInfo {
+        name: "ttl_keys",
+        scope: Limit,
+        defaults: ("65536", "65536"),
+        setter: Number(|v, max| v.config.limits.ttl_keys = max),
+        text: "The number of shared keys whose TTL has not ended, deleted or not. Only local \
+               writes are refused.",
+    },
+    OptionInfo {
         name: "participant_bytes",
         scope: Limit,
         defaults: ("256MiB", "256MiB"),

@@ -24,6 +24,7 @@ pub const LIMITS: Limits = Limits {
     fragment_bytes: 300,
     change_records: 12,
     shared_keys: 16,
+    ttl_keys: 16,
 };
 
 /// A limit on remembered deletes of shared keys that is high enough never to be reached.

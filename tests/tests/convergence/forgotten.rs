@@ -283,7 +283,7 @@ fn the_file_of_an_ended_sibling_revives_no_forgotten_key() {
 }
 
 #[test]
-fn a_displaced_key_survives_a_start_and_yields_to_an_old_delete() {
+fn an_old_lease_survives_a_start_and_yields_to_an_old_delete() {
     let time = Time::new();
     let [lease, delete] = lease_and_delete(&mut time.start("ended"));
     let mut host = time.start("worker");

@@ -92,18 +92,6 @@ fn the_gaps_in_a_visitors_copies_reach_nobody() {
 }
 
 #[test]
-fn a_visitor_gets_the_keys_that_the_gossip_has_dropped() {
-    let mut member = host("m", Config { remembered: 2, ..Config::default() });
-    for key in [b"a", b"b", b"c"] {
-        member.set_shared(key, b"v", Some(Duration::from_secs(60))).expect("a write");
-    }
-    for (mut peer, count) in [(host("other", Config::default()), 2), (visitor(prefix("")), 3)] {
-        round(&mut peer, &mut member);
-        assert_eq!(peer.view().shared_len(), count);
-    }
-}
-
-#[test]
 fn a_follower_cannot_demand_a_search() {
     let (mut member, mut follower) = (member(), visitor(prefix("none")));
     let exchange = member.read_only_exchange(Rounds::One);

@@ -605,18 +605,6 @@ fn hosts_on_a_slow_link_write_little_more_than_their_adds() {
 }
 
 #[test]
-fn a_pack_that_other_keys_displace_is_written_again() {
-    let mut a = host("a");
-    add(&mut a, 7);
-    tick(&mut a, 1);
-    for key in 0..66_000_u32 {
-        a.set_shared(&key.to_be_bytes(), b"", Some(HOUR)).expect("room for a key");
-    }
-    wait(&mut a, 2..20);
-    assert_eq!(get(&newcomer("b", &mut a, 20)), 7);
-}
-
-#[test]
 fn further_slots_leave_room_for_other_keys_also_with_small_values() {
     let limits = Limits { state_bytes: 512 * 512, value_bytes: 512, ..Limits::default() };
     let mut a = start("a", 1, 0, limits);

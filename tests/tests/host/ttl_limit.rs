@@ -1,10 +1,10 @@
-//! The limit on shared keys with a TTL, which is lowered to eight here.
+//! The limit on shared keys with a TTL, and the number that hosts remember. Both are eight here.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Change, Config, Filter, Host};
+use plasmid_core::{Config, Error, Host, Limit, Limits};
 use plasmid_tests::kit::{answer, gossip, host_with};
 
 const NOW: u64 = 1_766_000_000_000;
@@ -12,7 +12,8 @@ const HOUR: u64 = 3_600_000;
 
 /// A host that has not ticked yet.
 fn host(id: u8) -> Host {
-    host_with([id], Config { remembered: 8, ..Config::default() })
+    let limits = Limits { ttl_keys: 8, ..Limits::default() };
+    host_with([id], Config { remembered: 8, limits, ..Config::default() })
 }
 
 fn ticked(id: u8) -> Host {
@@ -37,13 +38,6 @@ fn keys(host: &Host) -> Vec<u8> {
     host.view().shared_entries().iter().map(|entry| entry.key[0]).collect()
 }
 
-/// Reads the feed to its end. Returns whether it had a reset.
-fn is_reset(host: &mut Host, cursor: &mut Option<Vec<u8>>) -> bool {
-    let page = host.changes(cursor.as_deref(), usize::MAX, Filter::default());
-    *cursor = Some(page.cursor);
-    page.list.contains(&Change::Reset)
-}
-
 /// Checks that rounds with sketches and with digests neither send nor request anything.
 fn assert_quiet(a: &mut Host, b: &mut Host) {
     for _ in 0..70 {
@@ -56,19 +50,18 @@ fn assert_quiet(a: &mut Host, b: &mut Host) {
 #[test]
 fn expired_keys_do_not_displace_a_live_one() {
     let (mut a, mut b) = (ticked(b'a'), ticked(b'b'));
-    // A host without a clock forgets the oldest keys.
-    let mut forgetful = host(b'f');
+    let mut clockless = host(b'f');
     for key in 0..50 {
         write(&mut a, key..key + 1, if key == 0 { HOUR } else { 1 });
         tick(&mut b, key);
         gossip(&mut a, &mut b, 4096);
-        gossip(&mut a, &mut forgetful, 4096);
+        gossip(&mut a, &mut clockless, 4096);
     }
     for host in [&mut a, &mut b] {
         tick(host, 50);
         assert_eq!(keys(host), [0]);
-        assert_quiet(host, &mut forgetful);
-        assert_quiet(&mut forgetful, host);
+        assert_quiet(host, &mut clockless);
+        assert_quiet(&mut clockless, host);
     }
     assert_quiet(&mut a, &mut b);
 
@@ -78,68 +71,58 @@ fn expired_keys_do_not_displace_a_live_one() {
 }
 
 #[test]
-fn dropping_a_live_key_is_counted_and_reported() {
+fn a_key_beyond_the_limit_is_refused_until_a_ttl_ends() {
     let mut a = ticked(b'a');
-    write(&mut a, 0..20, 1);
-    write(&mut a, 20..28, HOUR);
-    assert_eq!((a.shared_dropped(), a.take_warnings()), (0, vec![]));
-    write(&mut a, 28..31, HOUR);
-    assert_eq!(a.shared_dropped(), 3);
-    assert!(a.take_warnings()[0].starts_with("3 shared keys were dropped"));
+    write(&mut a, 0..8, 60_000);
+    a.delete_shared(&[0]).expect("a delete needs no space");
+    let ttl = Some(Duration::from_secs(60));
+    let refusal = Err(Error::Limit { limit: Limit::TtlKeys, value: 9, max: 8 });
+    assert_eq!(a.set_shared(b"new", b"", ttl), refusal, "a deleted key counts");
 
-    write(&mut a, 31..50, HOUR);
-    assert_eq!(keys(&a), Vec::from_iter(34..50), "the memory is bounded");
-    assert_eq!(a.take_warnings(), [""; 0], "the last warning is less than a minute old");
-    tick(&mut a, 90);
-    assert!(a.take_warnings()[0].starts_with("19 shared keys were dropped"));
+    a.set_shared(&[7], b"", ttl).expect("a renewal needs no space");
+    a.set_shared(b"permanent", b"", None).expect("it has another limit");
+    tick(&mut a, 60);
+    a.set_shared(b"new", b"", ttl).expect("the first key has ended");
+    assert_eq!(a.set_shared(b"newer", b"", ttl), refusal);
+    a.add_to_total(b"hits/", b"alice", 1, Duration::from_secs(60)).expect("totals always fit");
 }
 
 #[test]
-fn only_a_reader_that_has_missed_a_dropped_key_is_reset() {
-    let (mut a, mut b) = (ticked(b'a'), ticked(b'b'));
-    let (mut slow, mut fast, mut remote) = (None, None, None);
-    is_reset(&mut a, &mut slow);
-    for key in 0..40 {
-        write(&mut a, key..key + 1, HOUR);
-        tick(&mut b, key);
-        gossip(&mut b, &mut a, 4096);
-        assert!(!is_reset(&mut a, &mut fast) && !is_reset(&mut b, &mut remote), "{key}");
+fn writers_that_exceed_the_limit_together_lose_no_key_no_delete_and_no_total() {
+    let mut hosts = [b'a', b'b', b'c', b'd'].map(ticked);
+    hosts[0].add_to_total(b"hits/", b"alice", 100, Duration::from_secs(600)).expect("a total");
+    write(&mut hosts[0], 0..7, HOUR);
+    let [a, away, ..] = &mut hosts;
+    gossip(a, away, 4096);
+    a.delete_shared(&[0]).expect("a delete needs no space");
+    write(&mut hosts[2], 7..15, HOUR);
+    write(&mut hosts[3], 15..23, HOUR);
+
+    let mut new = ticked(b'n');
+    for at in [3, 2, 0, 1, 0, 2, 3] {
+        tick(&mut hosts[at], 30);
+        gossip(&mut new, &mut hosts[at], 4096);
     }
-    assert!(is_reset(&mut a, &mut slow));
-}
-
-/// The host of the reader never sees the dropped keys.
-#[test]
-fn a_reader_is_reset_if_its_host_was_away_for_too_many_keys() {
-    for before in [0, 3, 20] {
-        let (mut a, mut b, mut cursor) = (ticked(b'a'), ticked(b'b'), None);
-        for key in 0..before {
-            write(&mut a, key..key + 1, 1);
-            tick(&mut b, key);
-            gossip(&mut b, &mut a, 4096);
-        }
-        is_reset(&mut b, &mut cursor);
-        write(&mut a, 30..39, HOUR);
-        tick(&mut b, 39);
-        gossip(&mut b, &mut a, 4096);
-        assert_eq!(keys(&b), Vec::from_iter(31..39));
-        assert!(is_reset(&mut b, &mut cursor), "{before}");
-
-        for key in 40..60 {
-            write(&mut a, key..key + 1, HOUR);
-            tick(&mut b, key);
-            gossip(&mut b, &mut a, 4096);
-            assert!(!is_reset(&mut b, &mut cursor), "one reset is enough: {before} {key}");
-        }
+    for host in &mut hosts {
+        assert_eq!(keys(host)[..22], Vec::from_iter(1..23));
+        assert_eq!(host.total(b"hits/", b"alice"), Ok(100));
+        assert_quiet(host, &mut new);
     }
 }
 
 #[test]
-fn a_reader_is_reset_if_a_live_key_arrives_too_late() {
-    let (mut a, mut away, mut cursor) = (ticked(b'a'), ticked(b'b'), None);
-    write(&mut away, 0..1, HOUR);
-    write(&mut a, 1..9, HOUR);
-    is_reset(&mut a, &mut cursor);
-    gossip(&mut a, &mut away, 4096);
-    assert!(is_reset(&mut a, &mut cursor));
+fn expired_keys_are_forgotten() {
+    let mut a = ticked(b'a');
+    write(&mut a, 0..200, 5000);
+    assert_eq!(a.view().shared_writes().count(), 12, "eight, and four that were live beside them");
+    assert_eq!(a.shared_dropped(), 0);
+}
+
+#[test]
+fn keys_that_a_wrong_clock_ends_are_counted() {
+    let (mut a, mut ahead) = (ticked(b'a'), ticked(b'b'));
+    write(&mut a, 0..2, 60_000);
+    write(&mut ahead, 100..108, 60_000);
+    gossip(&mut a, &mut ahead, 4096);
+    assert_eq!(a.shared_dropped(), 2);
 }

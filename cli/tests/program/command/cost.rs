@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid::Host;
-
-use crate::cluster::{Cluster, serve};
+use crate::cluster::Cluster;
 
 #[test]
 fn short_commands_fetch_no_other_keys() {
@@ -23,23 +21,14 @@ fn short_commands_fetch_no_other_keys() {
 }
 
 #[test]
-fn an_export_has_every_key_with_a_ttl_or_fails() {
-    let fill = |host: &Host| {
-        for key in 0..66_000 {
-            let write = |it: &mut plasmid::core::Host| {
-                it.set_shared(key.to_string().as_bytes(), b"v", Some(Duration::from_secs(3600)))
-            };
-            host.change(write).expect("an open host").expect("a write");
-        }
-    };
-    let cluster = Cluster::of(1);
-    fill(cluster.host());
+fn an_export_has_more_keys_with_a_ttl_than_the_default_limit() {
+    let mut cluster = Cluster::of(0);
+    cluster.add("m0", |node| node.option("ttl_keys", 66_000));
+    for key in 0..66_000 {
+        let ttl = Duration::from_secs(3600);
+        cluster.host().shared().set_expiring(key.to_string(), "v", ttl).expect("a write");
+    }
     assert_eq!(cluster.run("export").ok().matches("ttl_ms").count(), 66_000);
-    // A host without a clock reports no number of keys.
-    let cluster = Cluster::of(0);
-    let host = Host::new("plain", cluster.config()).expect("a host");
-    fill(&host);
-    cluster.run(&format!("export --seed {}", serve(host, |_| ()))).fails(3, "keys may be missing");
 }
 
 #[test]

@@ -144,12 +144,12 @@ fn pruning_and_deleting_stay_below_their_prefix() {
 }
 
 #[test]
-fn an_import_does_not_push_a_live_key_out_of_the_gossip() {
+fn an_import_beyond_the_limit_on_keys_with_a_ttl_is_refused() {
     let cluster = Cluster::of(1);
     cluster.run("set lease mine --ttl 1h").ok();
     let fields = (0..65_536).map(|at| format!(r#""{at}": {{"value": 1, "ttl_ms": 9000}}"#));
     let file = format!("{{{}}}", Vec::from_iter(fields).join(",\n"));
-    cluster.feed("import -", file.as_bytes()).fails(2, "line 65536: a cluster gossips at most");
+    cluster.feed("import -", file.as_bytes()).fails(2, "line 65536: there would be 65537 keys");
 }
 
 #[test]

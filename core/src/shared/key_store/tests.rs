@@ -32,7 +32,7 @@ fn contents(store: &KeyStore) -> Contents {
 fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64) {
     let key = rng.u16(..600).to_be_bytes();
     let short = shared_short_id(1, &key);
-    let withheld = WITHHELD[rng.usize(..4)];
+    let withheld = WITHHELD[rng.usize(..3)];
     match rng.u8(..8) {
         0 | 1 => {
             store.remove(short);

@@ -222,31 +222,15 @@ impl Cluster {
             };
             (!is_right).then(|| format!("sees {member} as {state:?}, at {knows:?} of {newest:?}"))
         };
-        let has_dropped = |at| self.host(at).is_some_and(has_dropped_keys);
-        let is_beyond_limit = (0..views.len()).any(has_dropped);
-        let shared = promised_entries(views.iter().flatten().next()?, is_beyond_limit);
+        let shared = views.iter().flatten().next()?.shared_entries();
         views.iter().enumerate().find_map(|(at, view)| {
             let view = view.as_ref()?;
             let problem = (0..views.len()).find_map(|member| look(view, member));
             if let Some(problem) = problem {
                 return Some(format!("node {at} {problem}"));
             }
-            let differs = promised_entries(view, is_beyond_limit) != shared;
+            let differs = view.shared_entries() != shared;
             differs.then(|| format!("node {at} has other shared keys"))
         })
     }
-}
-
-fn has_dropped_keys(host: &crate::Host) -> bool {
-    host.read(|host| host.shared_dropped() > 0).expect("an open host")
-}
-
-/// The shared keys on which all nodes must agree. Beyond the limit for keys with a TTL, a node
-/// warns, and keeps some of those to itself.
-fn promised_entries(view: &View, is_beyond_limit: bool) -> Vec<crate::Update<'_>> {
-    let mut entries = view.shared_entries();
-    if is_beyond_limit {
-        entries.retain(|entry| view.shared_write(entry.key).is_some_and(|it| it.end_ms.is_none()));
-    }
-    entries
 }

@@ -172,11 +172,10 @@ impl Host {
     /// Returns whether `write` ranks high enough on its list.
     fn has_place(&self, write: Write, list: List, rules: Rules) -> bool {
         let held = self.writes_on(list, rules);
-        let newer = held.clone().filter(|held| held.age() > write.age()).count();
-        let later = held.filter(|held| held.end() > write.end()).count();
+        let newer = held.filter(|held| held.age() > write.age());
         let can_last = list == List::Expiring && rules.has(Rule::LastingKeysStay);
-        let above = if can_last { newer.min(later) } else { newer };
-        above < self.remembered
+        let displacing = newer.filter(|held| !can_last || held.time >= write.expiry);
+        displacing.count() < self.remembered
     }
 
     /// Returns the host's writes that are on `list`.

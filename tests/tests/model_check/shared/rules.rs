@@ -40,7 +40,7 @@ rules! {
         FutureIsMoreThanAYear,
         /// When its clock is corrected, a host drops the writes that are too far ahead.
         FutureIsDropped,
-        /// Hosts also remember the keys with a TTL that expire last.
+        /// Only the writes after its end count against a key with a TTL.
         LastingKeysStay,
         /// A host lists a stub below its write while the value is live by its own clock.
         EarlyStubsYield,

@@ -62,11 +62,6 @@ impl Write {
     pub(crate) fn age(&self) -> (u8, u8) {
         (self.time, self.key)
     }
-
-    /// Returns the sort key by which a key with a TTL can stay although it is old.
-    pub(crate) fn end(&self) -> (u8, (u8, u8)) {
-        (self.expiry, self.age())
-    }
 }
 
 /// Returns the sort key among the writes of one key. The highest wins.
