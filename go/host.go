@@ -183,9 +183,9 @@ func (h *Host) ID() string {
 	return h.id()
 }
 
-// Tick sets the clock of a host without a node. It also deletes expired keys, evicts silent
-// participants, and saves a relaxed host. Call it with [time.Now] about once a second, and before
-// the first write to the shared map.
+// Tick deletes expired keys, evicts silent participants, and saves a relaxed host. Without a node,
+// call it with [time.Now] about once a second. A time outside the last second of the system's clock
+// is a time of your own, and the host's time then stands still until the next tick.
 func (h *Host) Tick(now time.Time) error {
 	ms := now.UnixMilli()
 	if ms < 0 {

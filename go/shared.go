@@ -13,8 +13,7 @@ import (
 // writer wins, according to the clocks of the hosts.
 //
 // A new node starts with an empty shared map. So do not write defaults at startup, because they
-// would replace the cluster's values. See [Node.WaitReady]. A host without a node needs a
-// [Host.Tick] before its first write.
+// would replace the cluster's values. See [Node.WaitReady].
 type Shared struct{ host *Host }
 
 // Shared returns the shared map.
@@ -53,7 +52,7 @@ func (s Shared) AppendGet(buffer []byte, key string) ([]byte, bool) {
 }
 
 // TTL returns the time until the value of a key expires. It returns false if the key has no value,
-// or a value without a TTL. Without a node, the time counts from the last [Host.Tick].
+// or a value without a TTL.
 func (s Shared) TTL(key string) (time.Duration, bool) {
 	ms, err := s.host.number(func(host *C.plasmid_host, ms *C.uint64_t) status {
 		return C.plasmid_shared_ttl(host, chars(key), size(key), ms)

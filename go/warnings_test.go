@@ -11,6 +11,9 @@ import (
 	"plasmid"
 )
 
+// With a random seed, a host has no time until its first tick.
+var untimed = map[string]string{"seed": "1"}
+
 func TestAHostLogsItsWarnings(t *testing.T) {
 	peer := newHost(t, "peer")
 	buffer := make([]byte, plasmid.DatagramBytes)
@@ -34,7 +37,7 @@ func TestAHostLogsItsWarnings(t *testing.T) {
 	for name, call := range calls {
 		t.Run(name, func(t *testing.T) {
 			var log journal
-			host := hostWith(t, plasmid.Options{ID: "a", Logger: log.logger()})
+			host := hostWith(t, plasmid.Options{ID: "a", Logger: log.logger(), More: untimed})
 			must(host.Shared().SetTTL("sale", []byte("on"), time.Minute))
 			succeeds(t, call(host))
 			equal(t, log.count("before its first tick"), 1)
@@ -56,7 +59,7 @@ func TestAHostWarnsOfADuplicateID(t *testing.T) {
 func TestAHostWithoutALoggerPrintsItsWarnings(t *testing.T) {
 	if os.Getenv("IS_CHILD") != "" {
 		slog.SetDefault(slog.New(slog.DiscardHandler))
-		host := must(plasmid.NewHost(plasmid.Options{ID: "a"}))
+		host := must(plasmid.NewHost(plasmid.Options{ID: "a", More: untimed}))
 		must(host.Shared().SetTTL("sale", []byte("on"), time.Minute))
 		succeeds(t, host.Close())
 		return

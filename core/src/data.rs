@@ -60,6 +60,7 @@ impl Data {
         debug_assert!(!self.state.has_events(), "a call has not passed its events on");
         let View { env, copies, .. } = &self.state.view;
         if copies.deadlines(env).is_some()
+            && !env.is_untimed()
             && let Some(clock) = env.current_clock()
         {
             self.writer().delete_expired(clock.now_ms);

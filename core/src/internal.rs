@@ -13,10 +13,12 @@ use alloc::vec::Vec;
 use core::panic::AssertUnwindSafe;
 use core::time::Duration;
 
+use crate::config::millis;
 use crate::error::Error;
 use crate::gossiper::Gossiper;
 use crate::gossiper::card::announce_stop;
 use crate::ground::clock::TimeSource;
+use crate::ground::env::Timekeeper;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
@@ -26,6 +28,7 @@ use crate::round::Excess;
 use crate::round::flow::Flow;
 use crate::seal::Secret;
 use crate::shared::key::SharedKey;
+use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::view::View;
 use crate::stream::{Exchange, Stream};
 use crate::visitors;
@@ -82,8 +85,33 @@ impl Host {
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`
     /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs ticks.
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
-        self.data.state.view.env.time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
+        let env = &mut self.data.state.view.env;
+        env.system_clock = Some(TimeSource::Running(AssertUnwindSafe(read)));
+        env.timekeeper = Timekeeper::Node;
         self.data.state.shared_map.on_node_started(self.data.state.view.shared());
+    }
+
+    /// Makes a new host without a node call `read` for the time since 1970, and tick by itself.
+    /// A clock that is not set yet, as on a device without a battery, changes nothing.
+    pub fn follow_system_clock(&mut self, read: fn() -> Duration) {
+        if millis(read()) >= FIRST_REAL_MS {
+            let env = &mut self.data.state.view.env;
+            env.system_clock = Some(TimeSource::Running(AssertUnwindSafe(Arc::new(read))));
+            env.timekeeper = Timekeeper::System;
+        }
+    }
+
+    /// Records whether the next ticks have a time of the program's own, or that of the system.
+    pub const fn set_has_own_time(&mut self, has_own_time: bool) {
+        let env = &mut self.data.state.view.env;
+        if !env.is_node() {
+            env.timekeeper = if has_own_time { Timekeeper::Program } else { Timekeeper::System };
+        }
+    }
+
+    /// Whether the host can read the time by itself.
+    pub const fn has_system_clock(&self) -> bool {
+        self.view().env.system_clock.is_some()
     }
 
     /// Whether the host keeps any broadcast of its own, which a peer may still lack.
@@ -207,6 +235,7 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.start_clock();
         if self.totals.is_pack(&self.data, key) {
             return Ok(self.totals.hide_pack(&mut self.data, key));
         }

@@ -61,8 +61,7 @@ class Host {
                           value.size());
   }
 
-  /// Like set(), but the first tick() after `ttl` deletes the key. Any later change to the key
-  /// cancels the expiry.
+  /// Like set(), but the key expires after `ttl`. Any later change to the key cancels the expiry.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
                           value.size(), detail::ms(ttl));

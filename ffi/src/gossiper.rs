@@ -15,7 +15,7 @@ use crate::monitor::{plasmid_members, push_member};
 use crate::participant::millis;
 use crate::rows::Rows;
 use crate::status::{Failure, Outcome, plasmid_status};
-use crate::write::checked_time;
+use crate::write::own_time;
 
 /// The maximum length of a gossiper's address, in bytes.
 pub const PLASMID_MAX_ADDRESS_BYTES: usize = 255;
@@ -184,8 +184,10 @@ pub unsafe extern "C" fn plasmid_gossiper_receive(
     gossiper.call(|mut state| {
         let data = data.bytes()?;
         let sender = sender.bytes()?;
-        let now = checked_time(state.gossiper.host(), now_ms)?;
-        Ok(state.gossiper.receive_at(data, sender, now)?)
+        match own_time(state.gossiper.host(), now_ms)? {
+            Some(now) => Ok(state.gossiper.receive_at(data, sender, now)?),
+            None => Ok(state.gossiper.receive(data, sender)?),
+        }
     })
 }
 
@@ -220,9 +222,13 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
         let out = out.check()?;
         let address = address.check_as("address", "address_len")?;
         state.gossiper.check_open()?;
-        let now = checked_time(state.gossiper.host(), now_ms)?;
+        let now = own_time(state.gossiper.host(), now_ms)?;
         if state.pending.is_empty() {
-            state.pending = state.gossiper.transmit_at(now)?.into();
+            let datagrams = match now {
+                Some(now) => state.gossiper.transmit_at(now)?,
+                None => state.gossiper.transmit()?,
+            };
+            state.pending = datagrams.into();
         }
         let (to, datagram) = state.pending.pop_front().unwrap_or_default();
         let is_out_short = datagram.len() > out.capacity;

@@ -20,10 +20,9 @@ use crate::write::change;
 /// `key` must be 1 to 128 bytes long. `version` may be NULL. It receives the version of this write.
 /// If the host has a file, the call blocks on disk I/O like `plasmid_host_set`.
 ///
-/// The last writer wins, according to the hosts' clocks. Without a node, call `plasmid_host_tick`
-/// before the first write to set the clock. A write always wins over the writes that its host has
-/// already seen. After concurrent writes, all hosts agree on the same winner. There are no locks
-/// and no compare-and-set.
+/// The last writer wins, according to the hosts' clocks. A write always wins over the writes that
+/// its host has already seen. After concurrent writes, all hosts agree on the same winner. There
+/// are no locks and no compare-and-set.
 ///
 /// A host without a file starts with an empty shared map, until it has synced with a peer. So do
 /// not write default values at startup: they would overwrite the cluster's current values.
@@ -49,9 +48,6 @@ pub unsafe extern "C" fn plasmid_shared_set(
 /// Set a key in the shared map that expires after `ttl_ms` milliseconds. Use this for short-lived
 /// keys. Each host hides the value when its own clock reaches the deadline. A later write to the
 /// key replaces both the value and the deadline.
-///
-/// Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
-/// If the clock has never been set, the value expires at the first tick.
 ///
 /// `version` and errors: as for `plasmid_shared_set`.
 #[must_use]
@@ -112,7 +108,6 @@ pub unsafe extern "C" fn plasmid_shared_get(
 }
 
 /// Get the milliseconds until the value of a shared key expires, or `UINT64_MAX` if it has no TTL.
-/// Without a node, the time counts from the latest `plasmid_host_tick`.
 ///
 /// Returns `PLASMID_NOT_FOUND` if the key has no value.
 #[unsafe(no_mangle)]

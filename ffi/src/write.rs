@@ -50,9 +50,6 @@ pub unsafe extern "C" fn plasmid_host_set(
 /// Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
 /// later change to the key cancels the expiry. Only this host's clock is used.
 ///
-/// Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
-/// has been no tick yet, the TTL counts from the first tick.
-///
 /// `version` and errors: as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
@@ -175,15 +172,19 @@ pub unsafe extern "C" fn plasmid_host_evict(
     change(host, version, |host| Ok(host.evict(participant.bytes()?)?))
 }
 
-/// Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
-/// Call this about once a second. A host without a node has no other source of time.
+/// Run periodic maintenance at `now_ms`, the Unix time in milliseconds. Call this about once a
+/// second.
+///
+/// A host follows the system's clock, as long as `now_ms` lies in the last second of that clock.
+/// Any other `now_ms` is a time of your own, and the host's time then stands still until the next
+/// tick. So start the fake clock of a test at a fixed date.
 ///
 /// Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
 /// a file also saves its copies of other maps periodically.
 ///
-/// Use wall-clock time. With the time since boot, the host would refuse the generations of all
-/// other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
-/// backwards, the host's clock continues from its previous value.
+/// Use wall-clock time. With the time since boot, the host would refuse the shared keys of other
+/// hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps backwards,
+/// the host's clock continues from its previous value.
 ///
 /// If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
 /// host blocks whenever it has changed since the last tick. If your program must not block, tick
@@ -196,19 +197,25 @@ pub unsafe extern "C" fn plasmid_host_evict(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64) -> plasmid_status {
     from_c!(Ref(host));
-    host.call(|host| Ok(host.tick_at(checked_time(host, now_ms)?)?))
+    host.call(|host| match own_time(host, now_ms)? {
+        Some(now) => Ok(host.tick_at(now)?),
+        None => Ok(host.tick()?),
+    })
 }
 
-/// Converts the argument `now_ms`.
-pub(crate) fn checked_time(host: &Host, now_ms: u64) -> Outcome<Duration> {
+/// Converts the argument `now_ms`. Returns `None` if it is the time of the system.
+pub(crate) fn own_time(host: &Host, now_ms: u64) -> Outcome<Option<Duration>> {
     let now = Duration::from_millis(now_ms);
-    let seconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let system = UNIX_EPOCH.elapsed().unwrap_or_default();
+    if system.checked_sub(now).is_some_and(|age| age <= Duration::from_secs(1)) {
+        return Ok(None);
+    }
     // A program may have another time base, so this refuses only today's time in seconds.
-    if seconds.abs_diff(now_ms) < 24 * 3600 && host.read(|host| host.is_too_early(now))? {
+    if system.as_secs().abs_diff(now_ms) < 24 * 3600 && host.read(|host| host.is_too_early(now))? {
         let text = format!("now_ms is {now_ms}, which looks like seconds: pass milliseconds");
         return Err(Failure::invalid(text));
     }
-    Ok(now)
+    Ok(Some(now))
 }
 
 /// Runs `work` with write access to the host. Writes the resulting version or generation to `out`,

@@ -144,7 +144,8 @@ class Host extends Maps {
   /**
    * Run the periodic work: keys with a `ttl` expire, and silent participants are evicted. Call this
    * about once a second. A node does it by itself.
-   * @param {number} [now] The current time in milliseconds since 1970, for tests.
+   * @param {number} [now] A time of your own in milliseconds since 1970, for tests. The host's
+   *   time then stands still until the next tick. Otherwise the host follows the system's clock.
    */
   tick(now) {
     native.tick(this.#handle.forChange(), checkInteger('now', now))

@@ -312,7 +312,8 @@ test('a key with a TTL beyond the limit is refused', () => {
 test('onWarning must be a function, also for a restored host', async () => {
   assert.throws(() => new Host('a', { onWarning: true }), /onWarning must be a function/)
   const warnings = []
-  const host = Host.restore(new Host('a').snapshot(), { onWarning: (text) => warnings.push(text) })
+  const options = { seed: 1, onWarning: (text) => warnings.push(text) }
+  const host = Host.restore(new Host('a').snapshot(), options)
   await host.promises.shared.set('k', 'v')
   await host.promises.tick()
   assert.match(warnings.join(), /before its first tick/)

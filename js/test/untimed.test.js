@@ -4,6 +4,7 @@ const assert = require('node:assert/strict')
 const { spawnSync } = require('node:child_process')
 const { test } = require('node:test')
 
+// With a random seed, a host has no time until its first tick.
 for (const [event, code] of [
   ['tick', 'script.tick(Date.now())'],
   ['round', 'script.receive(server.receive(script.initiate()))'],
@@ -22,13 +23,13 @@ for (const [event, code] of [
   }
 
   test(`onWarning takes the warning after a ${event}`, () => {
-    const { stdout, stderr } = run('{ onWarning: console.log }')
+    const { stdout, stderr } = run('{ seed: 1, onWarning: console.log }')
     assert.equal(stderr, '')
     assert.match(stdout, /^this host has made a shared write before its first tick.*\n$/)
   })
 
   test(`a shared write before the first tick is reported after a ${event}`, () => {
-    const { status, stderr } = run('{}')
+    const { status, stderr } = run('{ seed: 1 }')
     assert.equal(status, 0, stderr)
     assert.match(stderr, /^plasmid: this host has made a shared write before its first tick.*\n$/)
   })

@@ -5,6 +5,7 @@ mod mark;
 mod read;
 pub(crate) mod secrets;
 pub(crate) mod shared;
+pub(crate) mod time;
 mod warnings;
 
 use std::fmt;
@@ -16,6 +17,7 @@ use plasmid_core::persist;
 use plasmid_core::{Batch, Config, View};
 
 use crate::error::Error;
+use crate::host::time::Time;
 use crate::lock::Lock;
 use crate::process::new_process;
 use crate::receipts::Receipts;
@@ -66,7 +68,8 @@ impl Host {
     ///
     /// [`Error::Host`] if the id or an option is out of range, and [`Error::Entropy`].
     pub fn new(id: impl AsRef<[u8]>, config: Config) -> Result<Host, Error> {
-        Ok(plasmid_core::Host::new(id.as_ref(), new_process()?, config)?.into())
+        let host = plasmid_core::Host::new(id.as_ref(), new_process()?, config)?;
+        Host::from(host).with_system_clock()
     }
 
     /// Creates a host that keeps its state in a file. If the file exists, the host resumes from it.
@@ -92,10 +95,12 @@ impl Host {
     ///
     /// Same as [`new`](Host::new), and [`Error::File`] if the file cannot be used.
     pub fn open(id: impl AsRef<[u8]>, config: Config, state: DurableState) -> Result<Host, Error> {
+        let is_repeatable = state.process.is_some();
         let process = state.process.map_or_else(new_process, Ok)?;
         let is_relaxed = state.durability == persist::Durability::Relaxed;
         let (host, store) = Store::open(id.as_ref(), process, config, state)?;
-        Ok(Host::from_parts(host, Some(Committer::new(store)), is_relaxed))
+        let host = Host::from_parts(host, Some(Committer::new(store)), is_relaxed);
+        if is_repeatable { Ok(host) } else { host.with_system_clock() }
     }
 
     /// Like [`open`](Host::open), but uses the id stored in the file. `id` applies only to a new
@@ -123,7 +128,13 @@ impl Host {
     /// [`Error::Host`] if `snapshot` is not a valid snapshot of this cluster. Otherwise the same as
     /// [`new`](Host::new).
     pub fn restore(snapshot: &[u8], config: Config) -> Result<Host, Error> {
-        Ok(plasmid_core::Host::restore(snapshot, new_process()?, config)?.into())
+        let host = plasmid_core::Host::restore(snapshot, new_process()?, config)?;
+        Host::from(host).with_system_clock()
+    }
+
+    pub(crate) fn with_system_clock(self) -> Result<Host, Error> {
+        self.lock().write(|host| host.follow_system_clock(sys::wall_clock))?;
+        Ok(self)
     }
 
     pub(crate) fn from_parts(host: Lock, committer: Option<Committer>, is_relaxed: bool) -> Self {
@@ -167,8 +178,7 @@ impl Host {
         Ok(self.change(|host| host.set(key.as_ref(), value.as_ref()))??)
     }
 
-    /// Sets a key that is deleted at the first [`tick`](Host::tick) after `ttl` has passed. Any
-    /// later change of the key cancels the expiry.
+    /// Sets a key that expires after `ttl`. Any later change of the key cancels the expiry.
     ///
     /// # Errors
     ///
@@ -237,9 +247,9 @@ impl Host {
         Ok(self.change(|host| host.evict(participant.as_ref()))??)
     }
 
-    /// Sets the host's clock to the system time, and does periodic maintenance. Call this about
-    /// once a second. On a device without a battery-backed clock, wait until the system time is
-    /// set.
+    /// Does periodic maintenance. Call this about once a second. The host then follows the system's
+    /// clock, as a new host does. On a device without a battery-backed clock, wait until the
+    /// system time is set.
     ///
     /// The host deletes expired values, compacts its map, and evicts silent participants. A host
     /// with a file also stores its copies of other participants every few seconds.
@@ -248,20 +258,28 @@ impl Host {
     ///
     /// Same as [`set`](Host::set). The clock is set even if [`Error::File`] is returned.
     pub fn tick(&self) -> Result<(), Error> {
-        if sys::has_clock() { self.tick_at(sys::wall_clock()) } else { Err(Error::Entropy) }
+        self.tick_with(Time::system()?)
     }
 
-    /// Like [`tick`](Host::tick), but uses `now`, the time since the Unix epoch.
+    /// Like [`tick`](Host::tick), but with a time of your own, since the Unix epoch. The host's
+    /// time then stands still until the next tick.
     ///
     /// # Errors
     ///
     /// Same as [`set`](Host::set).
     pub fn tick_at(&self, now: Duration) -> Result<(), Error> {
+        self.tick_with(Time::Own(now))
+    }
+
+    pub(crate) fn tick_with(&self, time: Time) -> Result<(), Error> {
         self.check_open()?;
         // Advance the clock even if the file has failed, because the host still gossips. With a
         // stopped clock, it would report silent participants to its peers as alive.
-        self.inner.host.write(|host| host.tick(now))?;
-        if self.waiters().end_long_pauses(now) {
+        self.inner.host.write(|host| {
+            time.choose_for(host);
+            host.tick(time.now());
+        })?;
+        if self.waiters().end_long_pauses(time.now()) {
             // An event loop that still waits must ask again, or no confirmation would wake it.
             self.lock().wakeups.wake_readers();
         }
@@ -420,7 +438,7 @@ impl Drop for Inner {
 }
 
 /// Wraps a core host for use by several threads. Only needed to supply a custom
-/// [`Process`](crate::Process).
+/// [`Process`](crate::Process). Such a host reads the system's clock only in [`Host::tick`].
 impl From<plasmid_core::Host> for Host {
     fn from(host: plasmid_core::Host) -> Self {
         Host::from_parts(Lock::new(host), None, false)

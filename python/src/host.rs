@@ -36,9 +36,8 @@ use crate::threads::HostHandle;
 /// A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
 /// is a `StoreError`, or the call is an `update`.
 ///
-/// Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
-/// and `staleness` are unknown, silent participants are not evicted, and a shared write can
-/// lose to an older one. Everything else works.
+/// A host follows the system's clock, unless you pass a time of your own to `tick`. Call `tick`
+/// about once a second, as a node does. Without it, an idle host frees nothing and evicts nobody.
 ///
 /// An update that exceeds the budget (the maximum size of a message) is sent in fragments, over
 /// several rounds. Later updates of the same participant wait for it.

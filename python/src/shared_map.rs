@@ -28,9 +28,8 @@ use crate::value::Pair;
 /// If two hosts write the same key at the same time, one of the two values wins everywhere. There
 /// are no locks, and there is no compare-and-set: `setdefault` and `pop` only check the local copy.
 ///
-/// Writes are ordered by the clocks of their hosts. So call `Host.tick` before the first write, and
-/// then about once a second. A node does this automatically. Whatever the clocks say, a write wins
-/// over the writes that its host has already received.
+/// Writes are ordered by the clocks of their hosts. Whatever the clocks say, a write wins over the
+/// writes that its host has already received.
 ///
 /// A host that starts without a file has no shared keys until it has gossiped. So do not write
 /// defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
@@ -56,8 +55,7 @@ impl SharedMap {
     /// Set a key. Returns the version of this write.
     ///
     /// With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
-    /// own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
-    /// counted from the last `Host.tick`, so call `tick` first.
+    /// own clock reaches the deadline, even if the writer has crashed.
     ///
     /// A host with a file returns when the write is on the disk, as `Host.set` does.
     ///

@@ -22,9 +22,8 @@ impl Host {
     /// Set a key of the host's own map, and return the version of this change. Versions start at 1
     /// and increase by 1, even if the key already has this value.
     ///
-    /// With `ttl_ms`, the host deletes the key at the first `tick` after that many milliseconds.
-    /// Any later change of the key cancels the TTL. If `tick` was never called, the TTL starts at
-    /// its first call. Only this host expires the key: if it crashes, its peers keep the key until
+    /// With `ttl_ms`, the key expires after that many milliseconds. Any later change of the key
+    /// cancels the TTL. Only this host expires the key: if it crashes, its peers keep the key until
     /// they evict the host.
     ///
     /// A host with a file returns when the change is on the disk. Only then do readers and peers
@@ -131,8 +130,9 @@ impl Host {
     /// cannot be written, and `ClosedError` after `close`.
     ///
     /// `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
-    /// 1970. Raises `ValueError` for a number that looks like seconds, unless the host has a time
-    /// base of its own, such as an uptime with `generation_ahead_ms=0`.
+    /// 1970. The host's time then stands still until the next tick. Raises `ValueError` for a
+    /// number that looks like seconds, unless the host has a time base of its own, such as an
+    /// uptime with `generation_ahead_ms=0`.
     #[pyo3(signature = (now_ms=None))]
     fn tick(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<()> {
         let now = checked_time(py, &self.host, "tick()", now_ms)?;

@@ -149,7 +149,7 @@ def test_a_log_handler_can_use_the_host(caplog: pytest.LogCaptureFixture) -> Non
 def test_a_shared_write_before_the_first_tick_is_reported(
     event: str, caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    server, script = plasmid.Host("server"), plasmid.Host("script")
+    server, script = plasmid.Host("server"), plasmid.Host("script", seed=1)
     server.tick()
     server.shared["flag"] = "old"
     script.shared["flag"] = "new"
@@ -168,7 +168,7 @@ def test_a_shared_write_before_the_first_tick_is_reported(
 def test_a_host_with_a_file_reports_a_write_without_a_time_when_it_ends(
     closes: bool, caplog: pytest.LogCaptureFixture, tmp_path: Path
 ) -> None:
-    host = plasmid.Host("script", state=plasmid.DurableState(tmp_path / "state"))
+    host = plasmid.Host("script", seed=1, state=plasmid.DurableState(tmp_path / "state"))
     host.shared["flag"] = "new"
     if closes:
         host.close()

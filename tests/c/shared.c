@@ -1,5 +1,9 @@
 // The shared map: buffers, iterators, TTLs and counters.
 
+#define _POSIX_C_SOURCE 200809L
+
+#include <time.h>
+
 #include "entries.h"
 #include "fixture.h"
 
@@ -59,6 +63,18 @@ static void a_key_with_a_ttl_beyond_the_limit_is_refused(void) {
   CHECK(count == 0);
 }
 
+static void a_write_has_its_own_time_if_the_program_passes_that_of_the_system(void) {
+  struct timespec now;
+  CHECK(clock_gettime(CLOCK_REALTIME, &now) == 0);
+  OK(plasmid_host_tick(a, (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000));
+  uint64_t earlier = 0, later = 0;
+  nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+  OK(plasmid_shared_set(b, BYTES("lease"), BYTES("b"), &earlier));
+  nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+  OK(plasmid_shared_set_expiring(a, BYTES("lease"), BYTES("a"), 500, &later));
+  CHECK(later > earlier);
+}
+
 static void the_last_refusal_comes_in_a_buffer_or_as_bytes(void) {
   OK(plasmid_host_tick(a, NOW));
   OK(plasmid_host_tick(b, FAR_AHEAD));
@@ -107,6 +123,7 @@ int main(void) {
   run(entries_are_sorted_by_key);
   run(a_short_buffer_gets_the_needed_length);
   run(a_key_with_a_ttl_beyond_the_limit_is_refused);
+  run(a_write_has_its_own_time_if_the_program_passes_that_of_the_system);
   run(the_last_refusal_comes_in_a_buffer_or_as_bytes);
   run(a_closed_host_can_only_be_read);
   run(the_longest_ttl_never_ends);

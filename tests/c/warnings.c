@@ -64,7 +64,12 @@ static const char *printed_by(void (*mistake)(plasmid_host *), plasmid_host *hos
 }
 
 static void warns(void (*mistake)(plasmid_host *), const char *words) {
-  plasmid_host *printing = new_host("a", NULL), *keeping = new_host("a", NULL);
+  // With a random seed, a host has no time until its first tick.
+  plasmid_config *config = NULL;
+  OK(plasmid_config_new(&config));
+  OK(plasmid_config_set_seed(config, 1));
+  plasmid_host *printing = new_host("a", config), *keeping = new_host("a", config);
+  plasmid_config_free(config);
   CHECK(strstr(printed_by(mistake, printing), words));
   FAILS_WITH(PLASMID_NOT_FOUND, bytes, plasmid_host_take_warning(printing, &created));
 

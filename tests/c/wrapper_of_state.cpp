@@ -396,7 +396,8 @@ void shared_ttl() {
 }
 
 void warnings() {
-  plasmid::Host host("a");
+  // With a random seed, a host has no time until its first tick.
+  plasmid::Host host("a", plasmid::Config().set_seed(1));
   host.keep_warnings();
   host.shared().set("sale", "on");
   host.tick();

@@ -1,8 +1,8 @@
 //! The environment of the maps: the options of their host, and its time.
 //!
-//! The program sets the time with *ticks*. A *node* runs a host on the network, and also lets it
-//! read the time directly. A *generation* numbers a participant's starts, and has the start time in
-//! its upper bits.
+//! The host's clock advances in *ticks*. A host that was given the system's clock also reads the
+//! time between them. A *node* runs a host on the network. A *generation* numbers a participant's
+//! starts, and has the start time in its upper bits.
 
 use alloc::sync::Arc;
 
@@ -14,6 +14,17 @@ use crate::wire::short::{ShortId, cluster_hash, short_id};
 /// half of the range, so an accepted generation can always be overtaken.
 const MAX_GENERATION_MS: u64 = 1 << 46;
 
+/// Where a host's time comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Timekeeper {
+    /// The program passes its own time, which stands still between ticks.
+    Program,
+    /// The system's clock. The host ticks by itself if the program does not.
+    System,
+    /// The clock of the host's node, which makes the ticks.
+    Node,
+}
+
 #[derive(Clone)]
 pub(crate) struct Env {
     pub(crate) config: Arc<Config>,
@@ -23,8 +34,9 @@ pub(crate) struct Env {
     pub(crate) cluster: u64,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,
-    /// Gives the time between two ticks. Only the host of a node has one.
-    pub(crate) time_source: Option<TimeSource>,
+    /// `None` unless the program or a node has given the host a way to read the time.
+    pub(crate) system_clock: Option<TimeSource>,
+    pub(crate) timekeeper: Timekeeper,
     /// The running time of this host, for backoffs. It follows the clock. Without a clock, each
     /// received message counts as half a second.
     pub(crate) elapsed_ms: u64,
@@ -41,7 +53,8 @@ impl Env {
             nonce,
             cluster,
             clock: None,
-            time_source: None,
+            system_clock: None,
+            timekeeper: Timekeeper::Program,
             elapsed_ms: 0,
             untimed_above: None,
         }
@@ -54,7 +67,15 @@ impl Env {
 
     /// Whether this is the host of a node.
     pub(crate) const fn is_node(&self) -> bool {
-        self.time_source.is_some()
+        matches!(self.timekeeper, Timekeeper::Node)
+    }
+
+    /// Gives the time between two ticks, unless the program keeps the time.
+    pub(crate) const fn time_source(&self) -> Option<&TimeSource> {
+        match self.timekeeper {
+            Timekeeper::Program => None,
+            Timekeeper::System | Timekeeper::Node => self.system_clock.as_ref(),
+        }
     }
 
     /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
@@ -83,16 +104,23 @@ impl Env {
 
     /// The clock as a tick would set it now. Without a time source, that of the last tick.
     pub(crate) fn current_clock(&self) -> Option<Clock> {
-        match &self.time_source {
+        match self.time_source() {
             Some(source) => Some(Clock::advance(self.clock, source.wall_ms())),
             None => self.clock,
         }
     }
 
     /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
-    /// allows.
+    /// allows. Generations come from the system's clock, even if the program keeps another time.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
-        generation >> 16 > self.max_accepted_ms(self.clock, MAX_GENERATION_MS)
+        let is_ahead = |clock| generation >> 16 > self.max_accepted_ms(clock, MAX_GENERATION_MS);
+        if !is_ahead(self.clock) {
+            return false;
+        }
+        match (self.timekeeper, &self.system_clock) {
+            (Timekeeper::Program, Some(system)) => is_ahead(Some(Clock::first(system.wall_ms()))),
+            _ => true,
+        }
     }
 
     /// Returns the latest time that the host accepts in a generation or in a write of a shared key.

@@ -32,6 +32,7 @@ impl Host {
     /// [`Error::Limit`] if the topic exceeds `key_bytes`, or if the topic, the value and 192 more
     /// bytes exceed `value_bytes`. Otherwise the same as for [`set`](Host::set).
     pub fn broadcast(&mut self, topic: &[u8], value: &[u8]) -> Result<(), Error> {
+        self.start_clock();
         self.messages.post(&mut self.data, Content { member: &[], topic, value })
     }
 
@@ -46,6 +47,7 @@ impl Host {
         if self.data.state.participant(member).is_none_or(|it| it.status() != Status::Present) {
             return Err(Error::UnknownParticipant);
         }
+        self.start_clock();
         self.messages.post(&mut self.data, Content { member, topic, value })
     }
 

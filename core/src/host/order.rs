@@ -6,11 +6,15 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::Error;
 use crate::ground::clock::ClockStep;
+use crate::ground::env::Timekeeper;
 use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::messages::arrivals::AgeReport;
 use crate::messages::envelope::ShutdownStage;
 use crate::wire::short::ShortId;
+
+/// A host that follows the system's clock ticks by itself if its last tick is this old.
+const TICK_MS: u64 = 1000;
 
 impl Host {
     /// Passes the maps' queued events to `messages` and `totals`. Each call that can cause an
@@ -74,6 +78,29 @@ impl Host {
         self.data.writer().compact_old_tombstones(now_ms);
         self.silence.tick(&mut self.data.writer(), before, now_ms);
         self.pass_on();
+    }
+
+    /// Makes the first tick of a host that follows the system's clock. Each write that needs the
+    /// time starts with this. An earlier tick would disturb a program that has its own time.
+    #[inline]
+    pub(crate) fn start_clock(&mut self) {
+        if self.view().env.is_untimed() {
+            self.tick_if_due();
+        }
+    }
+
+    /// Ticks a host that follows the system's clock, unless its program has just done so.
+    pub(crate) fn tick_if_due(&mut self) {
+        let env = &self.view().env;
+        if env.timekeeper == Timekeeper::System
+            && let Some(source) = env.time_source()
+        {
+            let now = source.wall();
+            let ticked_ms = env.clock.map_or(0, |clock| clock.wall_ms);
+            if env.is_untimed() || ticked_ms.abs_diff(millis(now)) >= TICK_MS {
+                self.tick(now);
+            }
+        }
     }
 
     /// Leaves the cluster. The host's map becomes empty, and all other hosts learn that it has

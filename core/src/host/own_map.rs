@@ -64,6 +64,7 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set).
     pub fn set_expiring(&mut self, key: &[u8], value: &[u8], ttl: Duration) -> Result<u64, Error> {
+        self.start_clock();
         self.data.writer().set_expiring(key, value, ttl)
     }
 

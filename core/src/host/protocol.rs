@@ -112,6 +112,7 @@ impl Host {
     /// stream, whether to include the host's own new updates.
     #[doc(hidden)]
     pub fn begin(&mut self, terms: &Terms) -> Opening {
+        self.tick_if_due();
         let plan = self.reconciler.begin(&mut self.data.state, terms);
         self.opening(plan, terms)
     }
@@ -167,6 +168,7 @@ impl Host {
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     #[doc(hidden)]
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
+        self.tick_if_due();
         round::greet(&mut self.data.state, &message.sender);
         self.pass_on();
         self.read_extensions(message);

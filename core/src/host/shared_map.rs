@@ -41,6 +41,7 @@ impl Host {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
+        self.start_clock();
         let result = if self.totals.is_pack(&self.data, key) {
             self.totals.set_pack(&mut self.data, key, value)
         } else {
@@ -64,6 +65,7 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.start_clock();
         if self.totals.is_pack(&self.data, key) {
             return Ok(self.totals.hide_pack(&mut self.data, key));
         }

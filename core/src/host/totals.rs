@@ -43,6 +43,7 @@ impl Host {
         amount: i64,
         ttl: Duration,
     ) -> Result<i64, Error> {
+        self.start_clock();
         let result =
             self.totals.add(&mut self.data, (prefix, name), amount, ttl, self.is_searching);
         self.pass_on();
@@ -75,6 +76,7 @@ impl Host {
     /// [`Error::NotReady`], and the same as for [`set`](Host::set).
     pub fn clear_total(&mut self, prefix: &[u8], name: &[u8]) -> Result<(), Error> {
         self.check_ready()?;
+        self.start_clock();
         let result = self.totals.clear(&mut self.data, prefix, Some(name));
         self.pass_on();
         result
@@ -87,6 +89,7 @@ impl Host {
     /// [`Error::NotReady`], and the same as for [`set`](Host::set).
     pub fn clear_totals(&mut self, prefix: &[u8]) -> Result<(), Error> {
         self.check_ready()?;
+        self.start_clock();
         let result = self.totals.clear(&mut self.data, prefix, None);
         self.pass_on();
         result

@@ -193,8 +193,9 @@ impl Copies {
     /// The deadlines that readers of the host's own values must check. `None` if there are none,
     /// or if only ticks advance the time.
     pub(crate) fn deadlines<'a>(&'a self, env: &'a Env) -> Option<Deadlines<'a>> {
-        let source = env.time_source.as_ref()?;
-        if self.expiry.is_empty() {
+        let source = env.time_source()?;
+        // Without a clock, the deadlines are still durations.
+        if self.expiry.is_empty() || env.clock.is_none() {
             return None;
         }
         Some(Deadlines { expiry: &self.expiry, ticked: &env.clock, source })

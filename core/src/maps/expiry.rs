@@ -20,8 +20,8 @@ pub(crate) struct Expiry {
     by_deadline: BTreeSet<(u64, u64)>,
 }
 
-/// The deadlines of a node's own values, with the current time. A node hides an expired value until
-/// its next tick deletes it.
+/// The deadlines of a host's own values, with the current time. The host hides an expired value
+/// until its next tick deletes it.
 #[derive(Clone, Copy)]
 pub(crate) struct Deadlines<'a> {
     pub(crate) expiry: &'a Expiry,

@@ -143,16 +143,18 @@ pub(crate) struct Senders {
 impl Senders {
     /// The moment now. Without a time source, that of the last tick.
     pub(crate) fn moment(&self, env: &Env) -> Moment {
-        match &env.time_source {
-            Some(source) => self.ticked.at(source.wall().as_micros().min(MAX_US.into()) as u64),
-            None => self.ticked,
+        match env.time_source() {
+            Some(source) if !env.is_untimed() => {
+                self.ticked.at(source.wall().as_micros().min(MAX_US.into()) as u64)
+            }
+            _ => self.ticked,
         }
     }
 
     /// Whether the time source is behind the last tick. The uptime then stands still.
     pub(crate) fn is_set_back(&self, env: &Env) -> bool {
         let ticked = Duration::from_micros(self.ticked.wall_us);
-        env.time_source.as_ref().is_some_and(|source| source.wall() < ticked)
+        env.time_source().is_some_and(|source| source.wall() < ticked)
     }
 
     pub(crate) fn entry(&mut self, short: ShortId) -> &mut MessageSender {

@@ -23,7 +23,7 @@ use crate::wire::short::ShortId;
 /// ordinary: clocks differ a little, and a write is raised above the one that it replaces.
 const MIN_AHEAD_MS: u64 = 1000;
 
-/// Replaces `MIN_AHEAD_MS` for a host that no node runs. Its clock lags, as only `tick` sets it.
+/// Replaces `MIN_AHEAD_MS` for a host without a time source. Its clock lags between ticks.
 const MAX_TICK_LAG_MS: u64 = 10_000;
 
 /// Applies a write that `peer` has sent, or a fragment of one. The host verifies neither the writer
@@ -239,7 +239,7 @@ fn overruled(keys: &Keys<'_>, lost: &SharedKey<'_>, won: &SharedKey<'_>) -> Opti
         return None;
     }
     let ahead_ms = time.saturating_sub(keys.read().now_ms());
-    let min_ms = if keys.env().is_node() { MIN_AHEAD_MS } else { MAX_TICK_LAG_MS };
+    let min_ms = if keys.env().time_source().is_some() { MIN_AHEAD_MS } else { MAX_TICK_LAG_MS };
     if ahead_ms < min_ms {
         return None;
     }

@@ -1,10 +1,10 @@
 //! Chooses the version of a shared write, and so decides which writes it wins over.
 //!
 //! The high bits of a version are its time in milliseconds. A host whose clock only `tick` sets
-//! fills the low bits with a hash of the write. A *node* (a host that runs by itself) reads the
-//! clock for each write, and puts the microseconds there too. Otherwise the hash would decide
-//! between two writes in one millisecond. And a key that is written often would gain a millisecond
-//! with each write, and outrun the clock.
+//! fills the low bits with a hash of the write. A host with a time source reads the clock for each
+//! write, and puts the microseconds there too. Otherwise the hash would decide between two writes
+//! in one millisecond. And a key that is written often would gain a millisecond with each write,
+//! and outrun the clock.
 
 use core::ops::Range;
 use core::time::Duration;
@@ -28,12 +28,12 @@ const STEP_BITS: u32 = 14;
 /// is less than a write takes.
 const SMALL_STEP_BITS: u32 = 4;
 
-/// A host without a node raises a version by whole milliseconds to beat the held write. If that is
-/// its own write and leads the clock by a time in this range, a burst is outrunning the clock, so
-/// the host takes small steps. A greater lead comes from another host's clock.
+/// A host without a time source raises a version by whole milliseconds to beat the held write. If
+/// that is its own write and leads the clock by a time in this range, a burst is outrunning the
+/// clock, so the host takes small steps. A greater lead comes from another host's clock.
 const BURST_LEAD_MS: Range<u64> = 10..1000;
 
-/// The lowest version of a node's write at the time `now`.
+/// The lowest version of a write at the time `now`.
 pub(super) fn version_at(now: Duration) -> u64 {
     let fraction = (u64::from(now.subsec_micros() % 1000) << HASH_BITS) / 1000;
     millis(now).saturating_mul(1 << HASH_BITS).saturating_add(fraction)
@@ -55,7 +55,7 @@ pub(super) fn stamp(
     let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == own_id);
     let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
     let exact = version_at(now);
-    let (lowest, bits) = if floor >= exact || !map.env.is_node() && !is_burst {
+    let (lowest, bits) = if floor >= exact || map.env.time_source().is_none() && !is_burst {
         let time_ms = millis(now).max(time_of(seen.max(floor)) + 1);
         (version_at(Duration::from_millis(time_ms)), map.env.config.hash_bits)
     } else if exact > seen {

@@ -96,7 +96,7 @@ impl<'a> SharedRef<'a> {
 
     /// Like [`now_ms`](Self::now_ms), but finer than a millisecond if the host has a time source.
     pub(crate) fn now(self) -> Duration {
-        match &self.env.time_source {
+        match self.env.time_source() {
             Some(source) => source.wall(),
             None => Duration::from_millis(self.now_ms()),
         }
@@ -118,8 +118,8 @@ impl<'a> SharedRef<'a> {
             return None;
         }
         // The write is dated too far ahead. If the program sets the clock, trust it and hide the
-        // value. A node shows the value, because it reads the machine's clock, which may be wrong.
-        if key.withheld == Some(Withheld::Ahead) && !self.env.is_node() {
+        // value. A host that reads the machine's clock shows the value, as that clock may be wrong.
+        if key.withheld == Some(Withheld::Ahead) && self.env.time_source().is_none() {
             return None;
         }
         let write = key.write()?;

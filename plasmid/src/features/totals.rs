@@ -60,8 +60,6 @@ impl Host {
 ///
 /// An amount stays when its process closes, is killed or is replaced. Every total expires, so a
 /// count that must never be lost belongs in a database.
-///
-/// Without a node, call [`Host::tick`] about once a second, because only that advances the time.
 #[derive(Clone, Debug)]
 pub struct Totals {
     host: Host,

@@ -31,9 +31,8 @@ impl Host {
 /// If two hosts write the same key at the same time, one of the two values wins everywhere. There
 /// are no locks, and there is no compare-and-set.
 ///
-/// Writes are ordered by the hosts' clocks, and a node reads its clock for each write. Without a
-/// node, call [`Host::tick`] before the first write, and then about once a second. The host warns
-/// about earlier writes. A write always wins over the writes that its host has seen.
+/// Writes are ordered by the hosts' clocks. A write always wins over the writes that its host has
+/// seen.
 ///
 /// A host that starts without a file has no shared keys until it has gossiped. Do not write
 /// defaults at startup: they would overwrite the cluster's current values.
@@ -56,7 +55,7 @@ impl Shared<'_> {
     }
 
     /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
-    /// the deadline. Without a node, the TTL counts from the last [`Host::tick`].
+    /// the deadline.
     ///
     /// # Errors
     ///
@@ -90,14 +89,14 @@ impl Shared<'_> {
     }
 
     /// Returns the time until the value of a key expires. It is `None` if the key has no value, or
-    /// a value without a TTL. Without a node, the time counts from the last [`Host::tick`].
+    /// a value without a TTL.
     ///
     /// ```
     /// # use std::time::Duration;
     /// # use plasmid::{Config, Host};
     /// # fn main() -> Result<(), plasmid::Error> {
     /// let host = Host::new("a", Config::default())?;
-    /// host.tick()?;
+    /// host.tick_at(Duration::from_secs(1_700_000_000))?; // stops the host's clock
     /// host.shared().set_expiring("sale", "on", Duration::from_secs(60))?;
     /// assert_eq!(host.shared().ttl("sale")?, Some(Duration::from_secs(60)));
     /// host.shared().set("sale", "on")?;

@@ -30,9 +30,12 @@ impl Host {
     /// # fn main() -> Result<(), plasmid::Error> {
     /// let host = Host::new("a", Config::default())?;
     /// host.keep_warnings();
-    /// host.shared().set("sale", "on")?; // a mistake, because the host has no time yet
-    /// host.tick()?;
-    /// assert!(host.take_warning()?.is_some_and(|text| text.contains("before its first tick")));
+    /// host.tick_at(std::time::Duration::from_secs(17))?; // a mistake, as this is in 1970
+    /// let peer = Host::new("b", Config::default())?;
+    /// peer.shared().set("sale", "on")?;
+    /// let answer = peer.receive(&host.initiate(1200)?, 1200)?.message.unwrap_or_default();
+    /// host.receive(&answer, 1200)?;
+    /// assert!(host.take_warning()?.is_some_and(|text| text.contains("days ahead")));
     /// assert_eq!(host.take_warning()?, None);
     /// # Ok(())
     /// # }

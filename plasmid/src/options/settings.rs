@@ -135,7 +135,7 @@ impl Settings {
         if let Some(time) = kept {
             host.keep_messages_for(time)?;
         }
-        Ok(host)
+        with_clock(host, &values)
     }
 
     /// Creates a host from a [`snapshot`](Host::snapshot).
@@ -155,6 +155,11 @@ impl Settings {
         if let Some(time) = values.keep_messages()? {
             host.keep_messages_for(time);
         }
-        Ok(host.into())
+        with_clock(host.into(), &values)
     }
+}
+
+/// Gives a new host the system's clock, unless a fixed random seed asks for repeatable results.
+fn with_clock(host: Host, values: &Values) -> Result<Host, Error> {
+    if values.seed.is_some() { Ok(host) } else { host.with_system_clock() }
 }

@@ -8,6 +8,7 @@ use plasmid_core::{GossiperConfig, GossiperMember, persist};
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
+use crate::host::time::Time;
 use crate::receipts::{Position, Refused};
 use crate::sys;
 
@@ -50,8 +51,7 @@ pub struct Gossiper {
 type Datagram = (Vec<u8>, Vec<u8>);
 
 impl Gossiper {
-    /// Starts to gossip for a host, which must have no other gossiper. A host that has never
-    /// ticked gets the time of the system. So with a clock of your own, tick it first.
+    /// Starts to gossip for a host, which must have no other gossiper.
     ///
     /// # Errors
     ///
@@ -64,8 +64,10 @@ impl Gossiper {
             return Err(InvalidOption(text.into()).into());
         }
         // Set the clock. A write to a shared key without a timestamp would lose to any older one.
-        if sys::has_clock() && host.read(|host| host.view().now().is_none())? {
-            host.tick_at(now()?)?;
+        if sys::has_clock()
+            && host.read(|host| host.view().now().is_none() && !host.has_system_clock())?
+        {
+            host.tick()?;
         }
         let core = host.change(|host| plasmid_core::Gossiper::new(host, config))??;
         Ok(Gossiper { host: host.clone(), core, saved_at: Duration::ZERO })
@@ -144,10 +146,11 @@ impl Gossiper {
     /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`]. If the host has a file and
     /// live members, `Closed` comes only two intervals and at least two seconds after the close.
     pub fn receive(&mut self, datagram: &[u8], sender: impl AsRef<[u8]>) -> Result<(), Error> {
-        self.receive_at(datagram, sender, now()?)
+        self.receive_with(datagram, sender.as_ref(), Time::system()?)
     }
 
-    /// Like [`receive`](Gossiper::receive), but uses `now`, the time since the Unix epoch.
+    /// Like [`receive`](Gossiper::receive), but with a time of your own, as in
+    /// [`Host::tick_at`].
     ///
     /// # Errors
     ///
@@ -158,9 +161,16 @@ impl Gossiper {
         sender: impl AsRef<[u8]>,
         now: Duration,
     ) -> Result<(), Error> {
+        self.receive_with(datagram, sender.as_ref(), Time::Own(now))
+    }
+
+    fn receive_with(&mut self, datagram: &[u8], sender: &[u8], time: Time) -> Result<(), Error> {
         self.check_open()?;
         let Gossiper { host, core, .. } = self;
-        host.lock().write(|inner| core.receive(inner, datagram, sender.as_ref(), now).ok())?;
+        host.lock().write(|inner| {
+            time.choose_for(inner);
+            core.receive(inner, datagram, sender, time.now()).ok()
+        })?;
         if let Some(peer) = core.take_confirmation() {
             let holds = Position { ticket: peer.ticket, ..Position::default() };
             host.read(|inner| {
@@ -183,24 +193,30 @@ impl Gossiper {
     /// Same as [`receive`](Gossiper::receive). A host whose file fails keeps gossiping. It warns,
     /// and its next write reports the error.
     pub fn transmit(&mut self) -> Result<Vec<Datagram>, Error> {
-        self.transmit_at(now()?)
+        self.transmit_with(Time::system()?)
     }
 
-    /// Like [`transmit`](Gossiper::transmit), but uses `now`, the time since the Unix epoch.
+    /// Like [`transmit`](Gossiper::transmit), but with a time of your own, as in
+    /// [`Host::tick_at`].
     ///
     /// # Errors
     ///
     /// Same as [`transmit`](Gossiper::transmit).
     pub fn transmit_at(&mut self, now: Duration) -> Result<Vec<Datagram>, Error> {
+        self.transmit_with(Time::Own(now))
+    }
+
+    fn transmit_with(&mut self, time: Time) -> Result<Vec<Datagram>, Error> {
         self.check_open()?;
+        let now = time.now();
         let mut datagrams = Vec::new();
         // Gossiping can change the host's own membership data. A host with a file shows such a
         // change to peers only once it is stored, so save it at once.
-        let has_written = self.drain(now, &mut datagrams)?;
+        let has_written = self.drain(time, &mut datagrams)?;
         let must_save = has_written || now.abs_diff(self.saved_at) >= SAVE_EVERY;
         if must_save {
             self.saved_at = now;
-            if let Err(error) = self.host.tick_at(now)
+            if let Err(error) = self.host.tick_with(time)
                 && !matches!(error, Error::Closed)
             {
                 let warning = Warning::CannotSave { reason: error.to_string() };
@@ -208,19 +224,20 @@ impl Gossiper {
             }
         }
         if self.ask_for_confirmations()? || must_save {
-            self.drain(now, &mut datagrams)?;
+            self.drain(time, &mut datagrams)?;
         }
         self.host.report_warnings();
         Ok(datagrams)
     }
 
     /// Adds the datagrams that are due. Returns whether that has queued a change for a file.
-    fn drain(&mut self, now: Duration, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
+    fn drain(&mut self, time: Time, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
         let Gossiper { host, core, .. } = self;
         let (has_marked, has_written) = host.lock().write(|host| {
+            time.choose_for(host);
             let marks = (host.learned_count(), host.is_searching());
             let made = persist::made(host);
-            datagrams.extend(std::iter::from_fn(|| core.transmit(host, now)));
+            datagrams.extend(std::iter::from_fn(|| core.transmit(host, time.now())));
             ((host.learned_count(), host.is_searching()) != marks, persist::made(host) != made)
         })?;
         // A wait for all members can end when the search for members ends, or when a member fails.
@@ -269,8 +286,4 @@ impl Gossiper {
     pub fn has_left(&self) -> Result<bool, Error> {
         self.host.read(|host| self.core.has_left(host))
     }
-}
-
-fn now() -> Result<Duration, Error> {
-    if sys::has_clock() { Ok(sys::wall_clock()) } else { Err(Error::Entropy) }
 }

@@ -1,5 +1,6 @@
 //! Tests of the crate through its public interface.
 
+mod clock;
 mod following;
 mod gossip;
 mod helpers;

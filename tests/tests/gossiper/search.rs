@@ -38,7 +38,7 @@ impl Written {
     }
 
     fn share(&mut self, net: &mut Cluster, at: usize, keys: Range<usize>, value: &[u8]) {
-        // A write gets the time of its host's last tick, which could be a second old.
+        // These programs keep their own time, which a host learns only from ticks.
         net.processes[at].host.tick(Duration::from_millis(net.now_ms));
         for key in keys.map(name) {
             net.processes[at].host.set_shared(&key, value, None).expect("a write");

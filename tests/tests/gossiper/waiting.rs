@@ -127,10 +127,9 @@ fn members_that_have_evicted_the_writer_confirm_only_its_next_generation() {
 }
 
 #[test]
-fn a_new_gossiper_has_a_time_for_its_writes_and_does_not_know_all_members() {
+fn a_new_gossiper_does_not_know_all_members() {
     let host = Host::new("script", Config::default()).expect("a host");
     let _gossiper = Gossiper::new(&host, options(1)).expect("valid options");
-    assert!(host.read(|it| it.view().now().is_some()).expect("it is open"));
     let all = Quorum::default().all_peers();
     host.wait_seen_by(None, all, Duration::ZERO).expect_err("the seed has not been tried");
 }
