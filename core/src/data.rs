@@ -103,10 +103,10 @@ impl Data {
 
     /// Writes a shared key. At the memory limit, drops other members' broadcasts and tries again.
     #[inline]
-    pub(crate) fn write_shared(
+    pub(crate) fn write_shared<T>(
         &mut self,
-        write: impl Fn(&mut SharedWriter<'_, Sinks>) -> Result<u64, Error>,
-    ) -> Result<u64, Error> {
+        write: impl Fn(&mut SharedWriter<'_, Sinks>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
         loop {
             match write(&mut self.shared_writer()) {
                 Err(Error::Limit { limit: Limit::StateBytes, .. })

@@ -244,6 +244,21 @@ impl Host {
         result
     }
 
+    /// Returns the value of a shared key. If it has none, writes `default` first. That write loses
+    /// to each one that this host has not seen.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`set_shared`](Host::set_shared).
+    pub fn shared_or_default(&mut self, key: &[u8], default: &[u8]) -> Result<Vec<u8>, Error> {
+        if self.totals.is_pack(&self.data, key) {
+            return Ok(self.view().get_shared(key).unwrap_or(default).to_vec());
+        }
+        let result = self.data.write_shared(|writer| writer.set_default(key, default));
+        self.pass_on();
+        result
+    }
+
     /// Like [`get`](Host::get), but also sees the own writes that still wait for the disk.
     pub fn get_newest(&self, key: &[u8]) -> Option<&[u8]> {
         let update = self.data.own().log.get(key, &self.data.state.copies.hasher)?;

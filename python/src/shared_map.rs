@@ -31,8 +31,8 @@ use crate::value::Pair;
 /// Writes are ordered by the clocks of their hosts. Whatever the clocks say, a write wins over the
 /// writes that its host has already received.
 ///
-/// A host that starts without a file has no shared keys until it has gossiped. So do not write
-/// defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
+/// A host that starts without a file has no shared keys until it has gossiped. So at startup, use
+/// `setdefault` or `get(key, default)`. A plain write would replace the cluster's value.
 ///
 /// A host that returns with a value whose delete it has missed hides that value. See "Old state" in
 /// docs/keys.md.
@@ -166,9 +166,9 @@ impl SharedMap {
 
     /// Return the value of a key. If the key has none, set it to `default` first.
     ///
-    /// Another host can do the same at the same time. Then one of the two values wins everywhere.
-    /// Do not call this when the host has just started: it would replace a value that the host has
-    /// not seen yet. `get(key, default)` writes nothing.
+    /// The default loses to each write of the key that this host has not seen yet, even a delete.
+    /// So it never replaces a value. If several hosts set defaults, one of them wins everywhere.
+    /// The change feed names the writer `plasmid-default`.
     ///
     /// Raises the errors of `set`.
     fn setdefault<'py>(
@@ -178,10 +178,7 @@ impl SharedMap {
         default: &Bound<'py, PyAny>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let default = self.host.encode("default", default)?;
-        let value = self.host.change(py, |host| match value(host, &key) {
-            Some(value) => Ok(value),
-            None => host.set_shared(&key, &default, None).map(|_| default.to_vec()),
-        })?;
+        let value = self.host.change(py, |host| host.shared_or_default(&key, &default))?;
         self.host.decode(py, &key, &value)
     }
 

@@ -138,6 +138,14 @@ def test_a_delete_works_before_the_key_has_arrived(
         assert "sale" not in writer.shared
 
 
+def test_a_default_never_replaces_a_value_that_has_not_arrived() -> None:
+    operator, worker = plasmid.Host("operator"), plasmid.Host("worker")
+    operator.shared["limit"] = "chosen"
+    assert worker.shared.setdefault("limit", "default") == "default"
+    exchange(worker, operator)
+    assert worker.shared["limit"] == operator.shared["limit"] == "chosen"
+
+
 def test_a_key_with_a_ttl_beyond_the_limit_is_refused() -> None:
     host = plasmid.Host("a", ttl_keys=1)
     host.shared.set("first", "", ttl_ms=60_000)

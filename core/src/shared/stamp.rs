@@ -67,3 +67,13 @@ pub(super) fn stamp(
     Limit::Version.check(time_of(highest), 1, time_of(MAX_VERSION))?;
     Ok(Stamp { lowest, bits })
 }
+
+/// Stamps a default just above `held` and the version `floor`, so that it loses to each write that
+/// the host has not seen.
+pub(super) fn stamp_default(map: SharedRef<'_>, held: Option<&SharedKey<'_>>, floor: u64) -> Stamp {
+    let held = held.filter(|held| map.too_far_ahead(held.version).is_none());
+    match held.map_or(0, |held| held.version).max(floor) {
+        0 => Stamp { lowest: 1 << HASH_BITS, bits: HASH_BITS },
+        seen => Stamp { lowest: seen + 1, bits: MICROSECOND_BITS },
+    }
+}

@@ -13,12 +13,12 @@ use crate::ground::sink::{Sink, Storage};
 use crate::shared::incoming;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
-use crate::shared::stamp::{stamp, version_at};
+use crate::shared::stamp::{stamp, stamp_default, version_at};
 use crate::shared::view::{SharedRef, SharedView};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::Op;
 use crate::wire::ledger::{LedgerObjection, Span};
-use crate::wire::shared::{SharedValue, time_of};
+use crate::wire::shared::{DEFAULT_WRITER, SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
 /// Hears of each shared write of this host.
@@ -48,7 +48,8 @@ struct Unversioned<'a> {
     key: &'a [u8],
     value: Option<&'a [u8]>,
     end_ms: u64,
-    now: Duration,
+    /// The time of the write, or `None` for a default.
+    now: Option<Duration>,
 }
 
 /// What this process remembers of its shared writes.
@@ -140,7 +141,18 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             let held_end_ms = held.and_then(|held| held.write()).map_or(0, |it| it.expiry_ms());
             self.keys.check_ttl_room(held_end_ms, millis(now))?;
         }
-        self.write(0, Unversioned { key, value: Some(value), end_ms, now })
+        self.write(0, Unversioned { key, value: Some(value), end_ms, now: Some(now) })
+    }
+
+    /// Writes a default, unless the key has a value. Returns the value that the key then has.
+    pub(crate) fn set_default(&mut self, key: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
+        let map = self.keys.read();
+        if let Some(held) = self.writes.newest(map, key).and_then(|held| map.value(&held)) {
+            return Ok(held.to_vec());
+        }
+        self.keys.env().config.limits.check_op(Op { key, value: Some(value) })?;
+        self.write(0, Unversioned { key, value: Some(value), end_ms: 0, now: None })?;
+        Ok(value.to_vec())
     }
 
     /// Writes a value or a delete that expires at `end_ms`.
@@ -152,7 +164,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     ) -> Result<u64, Error> {
         self.keys.env().config.limits.check_op(Op { key, value })?;
         let now = if precedence == Precedence::Now { self.write_time() } else { Duration::ZERO };
-        self.write(0, Unversioned { key, value, end_ms: end_ms.clamp(1, MAX_VERSION), now })
+        self.write(
+            0,
+            Unversioned { key, value, end_ms: end_ms.clamp(1, MAX_VERSION), now: Some(now) },
+        )
     }
 
     /// Deletes a shared key's value. A node also deletes earlier values that have not arrived yet.
@@ -181,7 +196,9 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             // further back than its newest one, because hosts forget the oldest delete first.
             let newest_ms = time_of(remembered.newest_if_crowded(end_ms));
             let time = now.min(until.max(Duration::from_millis(newest_ms)));
-            return self.write(0, Unversioned { key, value: None, end_ms, now: time }).map(Some);
+            return self
+                .write(0, Unversioned { key, value: None, end_ms, now: Some(time) })
+                .map(Some);
         }
         let floor = remembered.floor(end_ms);
         let is_possible = self.writes.node_started.is_some()
@@ -190,7 +207,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         if is_possible || held.is_some_and(SharedKey::is_set_aside) {
             // An `end_ms` of 1 is reserved, so that peers can recognize the deletes of `set_until`.
             let end_ms = if end_ms == 1 { 2 } else { end_ms };
-            self.write(0, Unversioned { key, value: None, end_ms, now: now.min(until) })?;
+            self.write(0, Unversioned { key, value: None, end_ms, now: Some(now.min(until)) })?;
         }
         Ok(None)
     }
@@ -229,17 +246,21 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
         let floor = if is_permanent { floor } else { self.keys.remembered().floor(end_ms) };
-        let stamp =
-            stamp(self.keys.read(), self.keys.own.id, now, held.as_ref(), floor, value.is_none())?;
+        let map = self.keys.read();
+        let own_id = self.keys.own.id;
+        let (writer, stamp) = match now {
+            Some(now) => (own_id, stamp(map, own_id, now, held.as_ref(), floor, value.is_none())?),
+            None => (DEFAULT_WRITER, stamp_default(map, held.as_ref(), floor)),
+        };
 
         let mut bytes = Vec::new();
-        let written = SharedValue { writer: self.keys.own.id, end_ms, value };
+        let written = SharedValue { writer, end_ms, value };
         let version = written.put(&mut bytes, key, stamp);
         // Peers would take a new value for a dead one if the ledger covered it. That can happen
         // only after the clock was set back, or if a peer has sent a span from the future.
         if is_permanent
             && self.keys.read().shares_ledger()
-            && let Some(floor) = self.covered_until(short, version)
+            && let Some(floor) = self.covered_until(short, version, now.is_none())
         {
             return self.write(floor, draft);
         }
@@ -252,7 +273,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             };
         }
         // A yielding write takes its time from the one that it replaces, so it needs no clock.
-        let is_yielding = now.is_zero() && held.is_some();
+        let is_yielding = now.is_none_or(|now| now.is_zero() && held.is_some());
         if self.keys.env().is_untimed() && !is_yielding {
             // With a file, the write outlives this process, which could not warn of it later.
             let needs_time = value.is_some() && end_ms > 0 || storage != Storage::None;
@@ -275,10 +296,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
 
     /// If the ledger covers a new value of this host, returns the version that it must exceed.
     #[inline]
-    fn covered_until(&self, key: ShortId, version: u64) -> Option<u64> {
+    fn covered_until(&self, key: ShortId, version: u64, is_default: bool) -> Option<u64> {
         let map = self.keys.read();
         let ledger = map.view.ledger();
-        if let Some(end) = ledger.covered_until(self.keys.own.short, version) {
+        if !is_default && let Some(end) = ledger.covered_until(self.keys.own.short, version) {
             return Some(end);
         }
         if version >= ledger.forgotten {
@@ -376,7 +397,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let name = copy.key.to_vec();
         let value = write.value.map(<[u8]>::to_vec);
         // Without the present time, the value still loses to the writes after that span.
-        let now = Duration::ZERO;
+        let now = Some(Duration::ZERO);
         let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
         self.write(span.1, draft).is_ok()
     }

@@ -12,6 +12,10 @@ use super::varint;
 /// field of the participant delta.
 const ENTRY_KEY: &[u8] = b"=";
 
+/// The writer of a *default*: a value whose version is too low to replace any unseen write. Its real
+/// writer's spans in the ledger could cover such a version.
+pub(crate) const DEFAULT_WRITER: &[u8] = b"plasmid-default";
+
 /// The number of low bits in a shared key's version that can hold a hash of the write. The higher
 /// bits hold the time in milliseconds.
 pub(crate) const HASH_BITS: u32 = 18;

@@ -295,6 +295,34 @@ fn an_old_lease_survives_a_start_and_yields_to_an_old_delete() {
 }
 
 #[test]
+fn a_default_after_a_delete_spreads_but_loses_to_an_unseen_value() {
+    for is_forgotten in [false, true] {
+        let time = Time::new();
+        let (mut worker, mut operator) = (time.start("worker"), time.start("operator"));
+        for key in ["free", "taken"] {
+            set(&mut worker, key);
+            delete(&mut worker, key);
+        }
+        if is_forgotten {
+            overflow(&mut worker);
+        }
+        rounds(&mut operator, &mut worker, 2);
+        set(&mut operator, "taken");
+        // The span of the worker now covers the time of the operator's write.
+        (0..3).for_each(|_| _ = set(&mut worker, "other"));
+        delete(&mut worker, "other");
+        for key in [&b"free"[..], b"taken"] {
+            assert_eq!(worker.shared_or_default(key, b"default"), Ok(b"default".into()));
+        }
+        rounds(&mut operator, &mut worker, 2);
+        for host in [&worker, &operator] {
+            assert_eq!(host.view().get_shared(b"free"), Some(&b"default"[..]));
+            assert_eq!(host.view().get_shared(b"taken"), Some(&b"on"[..]));
+        }
+    }
+}
+
+#[test]
 fn the_earlier_values_of_a_deleted_key_stay_away_too() {
     for has_successor in [false, true] {
         let time = Time::new();
