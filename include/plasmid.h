@@ -291,15 +291,19 @@ plasmid_status plasmid_host_receive(plasmid_host *host,
                                     uint32_t *again);
 
 /**
- * Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
- * Call this about once a second. A host without a node has no other source of time.
+ * Run periodic maintenance at `now_ms`, the Unix time in milliseconds. Call this about once a
+ * second.
+ *
+ * A host follows the system's clock, as long as `now_ms` lies in the last second of that clock.
+ * Any other `now_ms` is a time of your own, and the host's time then stands still until the next
+ * tick. So start the fake clock of a test at a fixed date.
  *
  * Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
  * a file also saves its copies of other maps periodically.
  *
- * Use wall-clock time. With the time since boot, the host would refuse the generations of all
- * other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
- * backwards, the host's clock continues from its previous value.
+ * Use wall-clock time. With the time since boot, the host would refuse the shared keys of other
+ * hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps backwards,
+ * the host's clock continues from its previous value.
  *
  * If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
  * host blocks whenever it has changed since the last tick. If your program must not block, tick
@@ -1134,9 +1138,6 @@ PLASMID_API void plasmid_values_free(plasmid_values *values);
  * Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
  * later change to the key cancels the expiry. Only this host's clock is used.
  *
- * Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
- * has been no tick yet, the TTL counts from the first tick.
- *
  * `version` and errors: as for `plasmid_host_set`.
  */
 PLASMID_API
@@ -1252,10 +1253,9 @@ plasmid_status plasmid_batch_commit(plasmid_batch *batch,
  * `key` must be 1 to 128 bytes long. `version` may be NULL. It receives the version of this write.
  * If the host has a file, the call blocks on disk I/O like `plasmid_host_set`.
  *
- * The last writer wins, according to the hosts' clocks. Without a node, call `plasmid_host_tick`
- * before the first write to set the clock. A write always wins over the writes that its host has
- * already seen. After concurrent writes, all hosts agree on the same winner. There are no locks
- * and no compare-and-set.
+ * The last writer wins, according to the hosts' clocks. A write always wins over the writes that
+ * its host has already seen. After concurrent writes, all hosts agree on the same winner. There
+ * are no locks and no compare-and-set.
  *
  * A host without a file starts with an empty shared map, until it has synced with a peer. So do
  * not write default values at startup: they would overwrite the cluster's current values.
@@ -1278,9 +1278,6 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
  * Set a key in the shared map that expires after `ttl_ms` milliseconds. Use this for short-lived
  * keys. Each host hides the value when its own clock reaches the deadline. A later write to the
  * key replaces both the value and the deadline.
- *
- * Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
- * If the clock has never been set, the value expires at the first tick.
  *
  * `version` and errors: as for `plasmid_shared_set`.
  */
@@ -1328,7 +1325,6 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
 
 /**
  * Get the milliseconds until the value of a shared key expires, or `UINT64_MAX` if it has no TTL.
- * Without a node, the time counts from the latest `plasmid_host_tick`.
  *
  * Returns `PLASMID_NOT_FOUND` if the key has no value.
  */

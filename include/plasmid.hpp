@@ -794,8 +794,7 @@ class Host {
                           value.size());
   }
 
-  /// Like set(), but the first tick() after `ttl` deletes the key. Any later change to the key
-  /// cancels the expiry.
+  /// Like set(), but the key expires after `ttl`. Any later change to the key cancels the expiry.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
                           value.size(), detail::ms(ttl));
@@ -2055,8 +2054,7 @@ inline Live Host::live(View prefix) const { return Live(plasmid_host_live, handl
 
 /// The shared map. Every host can write every key, and a value remains after its writer leaves.
 ///
-/// The last writer wins, according to the hosts' clocks. Without a node, call Host::tick before the
-/// first write, and then about once a second. There are no locks and no compare-and-set.
+/// The last writer wins, according to the hosts' clocks. There are no locks and no compare-and-set.
 ///
 /// A host without a file starts with an empty shared map, until it has synced with a peer. So do
 /// not write default values at startup: they would overwrite the cluster's current values.
@@ -2078,8 +2076,7 @@ class Shared {
   [[nodiscard]] Live live(View prefix) const { return Live(plasmid_shared_live, host_, prefix); }
 
   /// Set a key that expires after `ttl`. Use this for short-lived keys. Each host hides the value
-  /// when its own clock reaches the deadline. Without a node, the TTL counts from the latest
-  /// Host::tick, so tick first.
+  /// when its own clock reaches the deadline.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     return detail::number(plasmid_shared_set_expiring, host_, key.data(), key.size(), value.data(),
                           value.size(), detail::ms(ttl));
@@ -2099,7 +2096,6 @@ class Shared {
   }
 
   /// The time until the value of a key expires, or std::nullopt if the key has no value or no TTL.
-  /// Without a node, the time counts from the latest Host::tick.
   [[nodiscard]] std::optional<std::chrono::milliseconds> ttl(View key) const {
     std::uint64_t ms = 0;
     const auto status = plasmid_shared_ttl(host_, key.data(), key.size(), &ms);

@@ -434,7 +434,7 @@ impl Gossiper {
         }
         let reply_len = self.replier().reply(host, arrival, &mut answer, &terms);
         let may_end = host.has_stopped || self.confirmations.has_farewell(host);
-        if !may_end && arrival.needs_channel(&answer, self.readiness.stage()) {
+        if !may_end && arrival.needs_channel(host.view(), &answer, self.readiness.stage()) {
             goal.get_or_insert(Goal::Pull);
         }
         if let Some(goal) = goal {
@@ -508,7 +508,8 @@ impl Gossiper {
             self.traffic.rounds += 1;
             steps::follow_corrected_clock(host, message);
             if !answer.cx.has_skipped {
-                self.readiness.on_answer(host.view(), message, self.now);
+                let lacks_ledger = arrival.offers_ledger(host.view());
+                self.readiness.on_answer(host.view(), message, lacks_ledger, self.now);
             }
         }
     }

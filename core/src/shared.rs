@@ -25,7 +25,6 @@ pub(crate) mod losses;
 pub(crate) mod own_span;
 pub(crate) mod refusal;
 mod remembered;
-pub(crate) mod revivals;
 pub(crate) mod sections;
 mod spans;
 mod stamp;
@@ -43,16 +42,15 @@ use crate::ground::clock::{Clock, ClockStep};
 use crate::ground::events::Events;
 use crate::shared::key::SharedKey;
 use crate::shared::keys::{KeyCounts, KeyIndex, Keys, WatchedWrite};
-use crate::shared::losses::{AffectedKeys, Losses};
+use crate::shared::losses::Losses;
 use crate::shared::own_span::OwnId;
 use crate::shared::refusal::Refusal;
 use crate::shared::remembered::Remembered;
-use crate::shared::revivals::Revivals;
 use crate::shared::stamp::version_at;
 use crate::shared::view::{SharedRef, SharedView};
 use crate::shared::writer::{SharedSink, SharedWriter, Writes};
 use crate::wire::extensions::Extensions;
-use crate::wire::ledger::{LedgerObjection, Outline, Span};
+use crate::wire::ledger::{LedgerObjection, LedgerPage, Outline, Span};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -61,13 +59,12 @@ use crate::wire::short::{ShortId, shared_short_id};
 pub(crate) struct SharedMap {
     index: KeyIndex,
     pub(crate) writes: Writes,
-    revivals: Revivals,
 }
 
 impl SharedMap {
     pub(crate) fn new(config: &Config) -> Self {
         let index = KeyIndex::new(config.remembered);
-        SharedMap { index, writes: Writes::default(), revivals: Revivals::default() }
+        SharedMap { index, writes: Writes::default() }
     }
 
     /// Borrows this state together with the keys in `view`, to change the shared map.
@@ -78,8 +75,8 @@ impl SharedMap {
         own: OwnId<'a>,
         ground: Ground<'a>,
     ) -> SharedMut<'a> {
-        let SharedMap { index, writes, revivals } = self;
-        SharedMut { keys: Keys::new(view, index, own, ground), writes, revivals }
+        let SharedMap { index, writes } = self;
+        SharedMut { keys: Keys::new(view, index, own, ground), writes }
     }
 
     pub(crate) const fn remembered(&self) -> &Remembered {
@@ -113,16 +110,10 @@ impl SharedMap {
         self.writes.node_started = Some(map.now());
     }
 
-    /// The values below this version [may have been deleted](revivals), if the sender of a message
-    /// lacks them.
-    pub(crate) fn suspect_below(&self, message: &Message<'_>) -> u64 {
-        self.revivals.bound(&message.sender)
-    }
-
     /// Returns the section `ledger` for a message that asks a peer to confirm this host's writes. A
     /// peer with the same state adopts the span in it, so a confirmed delete needs no later round.
     pub(crate) fn own_span(&self, map: SharedRef<'_>) -> Option<sections::Section> {
-        if self.remembered().ahead_len() > 0 || !map.shares_ledger() {
+        if self.remembered().ahead_len() > 0 {
             return None;
         }
         sections::of_own_span(map)
@@ -141,19 +132,12 @@ impl SharedMap {
         }
         untimed.due
     }
-
-    /// The stored keys that this host has brought into a cluster which [may have deleted](revivals)
-    /// them.
-    pub(crate) const fn revived(&self) -> &AffectedKeys {
-        &self.revivals.revived
-    }
 }
 
 /// The whole shared map, borrowed for a change.
 pub(crate) struct SharedMut<'a> {
     pub(crate) keys: Keys<'a>,
     writes: &'a mut Writes,
-    revivals: &'a mut Revivals,
 }
 
 impl<'a> SharedMut<'a> {
@@ -165,7 +149,6 @@ impl<'a> SharedMut<'a> {
 
     /// Enters a write from a file into the map, as far as the rules in `admission` allow.
     pub(crate) fn adopt(&mut self, stored: &SharedKey<'_>) {
-        self.revivals.note_stored(stored.version);
         let short = shared_short_id(self.keys.env().cluster, stored.key);
         // This fails only for a record without an entry, or for a collision of short ids.
         incoming::admit(&mut self.keys, short, stored, None);
@@ -213,7 +196,6 @@ impl<'a> SharedMut<'a> {
         if message.kind == Kind::Syn {
             self.settle_ledger();
         }
-        self.revivals.note_ledger(message);
         if let Some(objections) = Extensions::objections(message) {
             let mut writer = self.writer(sink);
             for objection in objections {
@@ -229,13 +211,12 @@ impl<'a> SharedMut<'a> {
 
     /// Records whether the sender has refused a write of this host, and adopts its ledger spans if
     /// that is safe. `has_all` is whether the message has shown that this host lacks no shared
-    /// write of the sender. `suspects` are the [old values](revivals) that the sender lacks.
+    /// write of the sender.
     pub(crate) fn learn(
         mut self,
         sink: &'a mut impl SharedSink,
         message: &Message<'_>,
         has_all: bool,
-        suspects: &[revivals::Value],
     ) {
         if let Some(refused) = message.refused
             && refused.writer == self.keys.own.id
@@ -245,9 +226,6 @@ impl<'a> SharedMut<'a> {
                 message.sender.id,
                 refused.ahead_ms,
             ));
-        }
-        if !suspects.is_empty() {
-            self.revivals.note_suspects(&message.sender, suspects);
         }
         let section = Extensions::ledger(message);
         let heard = &mut self.keys.ledger_mut().heard;
@@ -263,18 +241,25 @@ impl<'a> SharedMut<'a> {
         if !may_take {
             return;
         }
-        let spans = Vec::from_iter(Span::all(page.spans));
-        self.inherit_ledger(page.forgotten, spans.iter().copied());
-        // An Ack with a ledger is a push, sent outside of a round. It does not show what its sender
-        // lacks, and must stay cheap. So leave `settle_ledger` to the next tick or round.
-        if message.kind != Kind::Ack {
-            if suspects.is_empty() {
-                self.revivals.on_agreement(self.keys.read().view, &message.sender, page.forgotten);
-            }
+        // An Ack with a ledger is a push, sent outside of a round. It must stay cheap, so it leaves
+        // `settle_ledger` to the next tick or round.
+        let must_settle = message.kind != Kind::Ack;
+        self.take_page(sink, page.decoded(), must_settle);
+    }
+
+    /// Takes over a page of the ledger of a peer, whose values without a TTL this host all has.
+    pub(crate) fn take_page(
+        mut self,
+        sink: &'a mut impl SharedSink,
+        page: LedgerPage<Vec<Span>>,
+        must_settle: bool,
+    ) {
+        self.inherit_ledger(page.forgotten, page.spans.iter().copied());
+        if must_settle {
             self.settle_ledger();
         }
         let mut writer = self.writer(sink);
-        for span in spans {
+        for span in page.spans {
             writer.review_set_aside(span);
         }
     }
@@ -289,7 +274,7 @@ impl<'a> SharedMut<'a> {
     /// Brings the ledger up to date, before it is sent or stored.
     fn settle_ledger(&mut self) {
         let is_doubtful = self.keys.remembered().ahead_len() > 0;
-        if self.keys.read().shares_ledger() {
+        if self.keys.read().has_ledger() {
             let ledger = self.keys.ledger_mut();
             ledger.is_doubtful = is_doubtful;
             ledger.settle();

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod bounds;
+mod deletes;
 mod failures;
 mod leaving;
 mod membership;

@@ -4,6 +4,7 @@ use crate::gossiper::calls::{Call, Purpose};
 use crate::gossiper::catch_up::{Answerer, Path};
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
+use crate::shared::sections;
 use crate::state::view::View;
 use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
@@ -69,7 +70,7 @@ impl ReceivedMessage<'_> {
 
     /// Whether the answer to a call has left something, and its sender accepts channels. This host
     /// is at `stage`.
-    pub(super) fn needs_channel(&self, answer: &Answer, stage: StartStage) -> bool {
+    pub(super) fn needs_channel(&self, view: &View, answer: &Answer, stage: StartStage) -> bool {
         let message = &self.message;
         let is_answer = self.call.is_some() && message.kind == Kind::SynAck;
         // An update that the host refuses would come again on the channel, and in full.
@@ -78,7 +79,16 @@ impl ReceivedMessage<'_> {
         }
         // A peer that is still loading differs in much, and rarely has anything new.
         let may_be_ahead = Extensions::stage(message) >= stage;
-        message.more.is_some() || self.is_partial(answer) && may_be_ahead
+        message.more.is_some()
+            || self.is_partial(answer) && may_be_ahead
+            || stage != StartStage::Ready && self.offers_ledger(view)
+    }
+
+    /// Whether a ready gossiper has a ledger that differs from this host's. A channel brings it.
+    pub(super) fn offers_ledger(&self, view: &View) -> bool {
+        Extensions::stage(&self.message) == StartStage::Ready
+            && Extensions::accepts_channels(&self.message)
+            && sections::may_lack_spans(view.shared(), &self.message)
     }
 
     /// Returns the other end for a channel, if the message answers a call. The source has got

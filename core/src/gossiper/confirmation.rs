@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 
 use crate::host::Host;
 use crate::maps::copy::Replica;
+use crate::shared::sections;
 use crate::state::view::View;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
@@ -44,6 +45,11 @@ pub(super) struct Claim {
 impl Claim {
     fn new(ticket: u64, view: &View) -> Self {
         Claim { ticket, generation: view.generation(), version: view.own().max_version }
+    }
+
+    /// Whether the host has left or stopped, and asks for the last time.
+    pub(super) const fn is_farewell(self) -> bool {
+        self.ticket >= FAREWELL
     }
 }
 
@@ -118,7 +124,8 @@ impl Confirmations {
         if !host.is_accepted_in(claim.generation) {
             return None;
         }
-        if lacks > 0 {
+        let may_lack_spans = sections::may_have_more_spans(host.view().shared(), answer);
+        if lacks > 0 || claim.is_farewell() && may_lack_spans {
             return Some(claim);
         }
         let id = peer.id.into();

@@ -1,4 +1,4 @@
-//! Decides when a host is *ready*: it has the members and the keys of its cluster.
+//! Decides when a host is *ready*: it has the members, the keys and the ledger of its cluster.
 //!
 //! A host becomes ready by catching up with a ready peer. In a new cluster, no peer is ready. So a
 //! host whose seeds lead to none waits for a few intervals, in which a running cluster would call
@@ -114,13 +114,19 @@ impl Readiness {
     }
 
     /// Reads the SynAck to a call. The host has applied all its updates.
-    pub(super) fn on_answer(&mut self, view: &View, answer: &Message<'_>, now: u64) {
+    pub(super) fn on_answer(
+        &mut self,
+        view: &View,
+        answer: &Message<'_>,
+        lacks_ledger: bool,
+        now: u64,
+    ) {
         let stage = Extensions::stage(answer);
         if stage == StartStage::Ready {
             self.source = Some((answer.sender.short, answer.sender.generation));
         }
         let Some(swept) = Extensions::swept(answer) else {
-            if answer.more.is_none() && has_compared_all(answer) {
+            if answer.more.is_none() && has_compared_all(answer) && !lacks_ledger {
                 self.on_complete_round(stage, now);
             }
             return;

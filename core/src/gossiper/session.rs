@@ -10,8 +10,10 @@ use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::lack::Lacks;
 use crate::round::terms::{StreamTerms, Terms};
+use crate::shared::sections;
 use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
+use crate::wire::ledger::{LedgerPage, Span};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::MAX_CELLS;
@@ -64,6 +66,10 @@ pub(super) struct Round {
     pub(super) updates: usize,
     /// Whether this host may have missed an update of the peer.
     pub(super) has_missed: bool,
+    /// The peer's ledger at the start of the round, as far as it has sent that.
+    pub(super) ledger: Option<LedgerPage<Vec<Span>>>,
+    /// Whether the peer has opened the channel to send, and may have spans that this host lacks.
+    pub(super) may_lack_spans: bool,
 }
 
 #[derive(Debug, Default)]
@@ -114,6 +120,9 @@ impl Session {
         let mut terms = self.terms(around, stream);
         // Only the peer's updates can show that it holds a value whose delete is forgotten here.
         terms.accepts_channels |= around.host.view().shared.ledger().forgotten > 0;
+        if self.peer.is_none() && !stream.is_pull && !steps::stays(around.host) {
+            terms.add_room_for_ledger(sections::whole_len(around.host.view().shared()));
+        }
         around.host.build_syn(&terms)
     }
 
@@ -129,6 +138,12 @@ impl Session {
         let mut message = terms.decode(&plain)?;
         let room = self.message_bytes(busy_ms).max(ANSWER_FACTOR * plain.len());
         terms.budget = terms.budget.min(room);
+        if message.kind == Kind::Syn
+            && message.pull
+            && Extensions::stage(&message) != StartStage::Ready
+        {
+            terms.add_room_for_ledger(sections::whole_len(around.host.view().shared()));
+        }
         steps::spare_closed_host(around.host, &mut message);
         let peer = self.peer.get_or_insert_with(|| ChannelPeer {
             short: message.sender.short,
@@ -146,6 +161,13 @@ impl Session {
         let (mut answer, has_refused) =
             steps::take(around.host, around.members, &message, &terms, around.now);
 
+        if let Some(page) = Extensions::ledger(&message).and_then(|section| section.page) {
+            self.round.ledger = Some(page.decoded());
+        }
+        if message.kind == Kind::Syn && !peer.only_sends {
+            let map = around.host.view().shared();
+            self.round.may_lack_spans = sections::may_lack_spans(map, &message);
+        }
         let partials = message.fragments.into_iter().flatten();
         self.peer_partial_len = partials.map(|line| line.len).max().unwrap_or(0);
         self.has_refused |= has_refused;

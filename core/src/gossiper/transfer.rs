@@ -4,6 +4,9 @@
 //! offered the peer all that it had. If the peer lacked nothing, it holds that state. Otherwise the
 //! next round decides: the peer has refused what it lacks again, and holds the rest. Further rounds
 //! follow while the peer has got only a part of each state of this host's map.
+//!
+//! A host that is not ready gets the peer's whole ledger with the first round. A host that is going
+//! hands over its own in the same way.
 
 use core::convert::Infallible;
 
@@ -143,7 +146,12 @@ impl Transfer {
             }
             return Ok(None);
         }
-        let round = self.session.take_round();
+        let mut round = self.session.take_round();
+        if !round.has_missed
+            && let Some(page) = round.ledger.take()
+        {
+            around.host.take_ledger(page);
+        }
         Ok(self.judge(around.host, round))
     }
 
@@ -176,7 +184,8 @@ impl Transfer {
         let caught_up = TransferOutcome::CaughtUp { stage: peer.stage, updates: round.updates };
         let End::Initiator { stream, goal, offered, .. } = &mut self.end else {
             // A peer that asks for a confirmation has offered all that it had.
-            return (!peer.is_pulling && !round.has_missed).then_some(caught_up);
+            let has_all = !peer.is_pulling && !round.has_missed && !round.may_lack_spans;
+            return has_all.then_some(caught_up);
         };
         let claim = match *goal {
             Goal::Pull if round.has_missed => return Some(TransferOutcome::Unproven),
@@ -187,7 +196,8 @@ impl Transfer {
             return Some(TransferOutcome::Unproven);
         }
         let proof = match offered.take() {
-            None if round.lacks.listed().is_empty() => Proof::Holds,
+            // The peer takes the ledger of a host that is going only after the first round.
+            None if round.lacks.listed().is_empty() && !claim.is_farewell() => Proof::Holds,
             None => Proof::NeedsRound,
             Some(offered) => Proof::of_two_rounds(host, &peer.id, claim, offered, &round.lacks),
         };

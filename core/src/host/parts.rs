@@ -5,6 +5,7 @@
 //! are built. A *push* delivers changes outside of a round. *Broadcasts* are the program's own
 //! messages, which travel as updates of their sender's map.
 
+use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::control::ReceivedPush;
@@ -24,7 +25,7 @@ use crate::round::lack::Lack;
 use crate::round::terms::{PushMode, Terms};
 use crate::round::{Plan, Standing, cut};
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::shared::{revivals, sections};
+use crate::shared::sections;
 use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
@@ -32,6 +33,7 @@ use crate::warnings::warning::Warning;
 use crate::wire::call::{CallSection, StartStage};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
+use crate::wire::ledger::{LedgerPage, Span};
 use crate::wire::message::{Kind, Message, Sender};
 use crate::wire::push::{Push, Weight};
 use crate::wire::short::ShortId;
@@ -63,6 +65,12 @@ impl Host {
         self.pass_on();
     }
 
+    /// Takes over the ledger that a peer had at the start of a round which is now complete.
+    pub(crate) fn take_ledger(&mut self, page: LedgerPage<Vec<Span>>) {
+        self.data.state.shared_mut().take_page(&mut self.data.sinks, page, true);
+        self.pass_on();
+    }
+
     /// Collects the data that the answer to a message needs, and that is not in the host's view.
     pub(super) fn applied(&mut self, cx: Context, message: &Message<'_>) -> Applied {
         let Data { state, sinks } = &self.data;
@@ -71,7 +79,6 @@ impl Host {
             cx,
             source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
             permanent_keys: state.shared_map.remembered().permanent,
-            suspect_below: state.shared_map.suspect_below(message),
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, cx.seed),
         }
@@ -142,7 +149,7 @@ impl Host {
         if answer.message.is_some() && !answer.is_cut {
             state.shared_mut().take_objections(message.sender.short);
         }
-        state.shared_mut().learn(sinks, message, answer.has_all_shared, &answer.suspects);
+        state.shared_mut().learn(sinks, message, answer.has_all_shared);
         self.unheard.clear();
         self.messages.close(&mut state.view, message, answer.cx.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
@@ -220,6 +227,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
         accepts_channels: terms.accepts_channels,
         has_skipped: terms.has_skipped,
         stage: terms.stage,
+        ledger_bytes: terms.ledger_bytes,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
     }
@@ -236,7 +244,10 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
         out.rates = opening.rates;
     }
     if !visitors::has_prefix(view.id()) {
-        out.ledger = sections::for_syn(view.shared(), !terms.stream.is_pull, opening.plan.seed);
+        out.ledger = match terms.ledger_bytes {
+            0 => sections::for_syn(view.shared(), !terms.stream.is_pull, opening.plan.seed),
+            _ => sections::whole(view.shared(), 0),
+        };
     }
     out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
@@ -303,9 +314,6 @@ pub(super) fn extend_answer<'a>(
     if terms.is_read_only() {
         return out;
     }
-    let lacked =
-        found.missing.iter().filter_map(|missing| Some((missing.short, missing.copy.key()?)));
-    answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
     answer.lacks.extend(out.objections.iter().map(Lack::of_delete));
     if is_syn && !visitors::has_prefix(message.sender.id) {
@@ -313,8 +321,14 @@ pub(super) fn extend_answer<'a>(
         // `missing` is not all that the peer lacks.
         let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
-        out.ledger =
-            sections::for_answer(view.shared(), message, lacked, terms.budget, applied.cx.seed);
+        out.ledger = match terms.ledger_bytes {
+            0 => {
+                sections::for_answer(view.shared(), message, lacked, terms.budget, applied.cx.seed)
+            }
+            // With another nonce, the peer takes the page only after a complete round.
+            _ => sections::whole(view.shared(), !message.sender.nonce),
+        };
+        out.wants_outline = Extensions::stage(message) != StartStage::Ready;
     }
     out
 }

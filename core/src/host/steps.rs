@@ -8,7 +8,6 @@ use crate::messages::section::Facts;
 use crate::round::Plan;
 use crate::round::context::Context;
 use crate::round::lack::Lack;
-use crate::shared::revivals;
 use crate::state::pins::Pin;
 use crate::wire::ledger::LedgerObjection;
 use crate::wire::push::Features;
@@ -33,8 +32,6 @@ pub struct Applied {
     pub(crate) source: Option<Source>,
     /// The number of shared keys with a value and no TTL.
     pub(crate) permanent_keys: u64,
-    /// A peer that lacks a shared value below this version may have forgotten the value's delete.
-    pub(crate) suspect_below: u64,
     /// The write rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
     pub(crate) facts: Facts,
@@ -67,8 +64,6 @@ pub struct Answer {
     pub(crate) is_first_ledger: bool,
     /// Whether the received message has shown that this host has all shared writes of the peer.
     pub(crate) has_all_shared: bool,
-    /// The values that the peer lacks, and whose deletes it may have forgotten.
-    pub(crate) suspects: Vec<revivals::Value>,
     /// Set if the received message was a push: changes that the peer has sent without a request.
     pub(crate) push: Option<ReceivedPush>,
     /// The updates that the received message has shown the peer to lack. For a datagram, these are

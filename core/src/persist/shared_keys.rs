@@ -14,8 +14,10 @@ use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::ledger::Ledger;
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::totals::Totals;
 use crate::wire::ledger::MAX_LINE_LEN;
 use crate::wire::reader::Reader;
+use crate::wire::shared::SharedValue;
 use crate::wire::short::{ShortId, shared_short_id};
 
 /// The size at which [`all_shared`] ends a group of records.
@@ -169,11 +171,13 @@ impl Merge {
     pub fn objections(&self, view: &View) -> Vec<u8> {
         let is_ahead = |version| view.shared().too_far_ahead(version).is_some();
         let is_dead = |(short, key): &(ShortId, SharedKey<'_>)| {
-            let is_covered = |writer| {
-                self.ledger.judge(*short, view.env.short(writer), key.version, is_ahead).is_some()
+            let is_covered = |write: SharedValue<'_>| {
+                let writer = write.covered_writer().map(|id| view.env.short(id));
+                write.can_be_dead(|| Totals::watches(key.key))
+                    && self.ledger.judge(*short, writer, key.version, is_ahead).is_some()
             };
             (1..self.ledger.forgotten).contains(&key.gossiped_version())
-                && key.write().is_some_and(|it| it.is_permanent() && is_covered(it.writer))
+                && key.write().is_some_and(is_covered)
                 && self.last.get(&shared_short_id(0, key.key)) < Some(&key.version)
         };
         let mut out = Vec::new();

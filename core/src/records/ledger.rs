@@ -31,13 +31,13 @@ impl SharedRef<'_> {
     pub(crate) fn ledger_mark(&self) -> LedgerMark {
         let Ledger { spans, own, settled, .. } = self.view.ledger();
         let mark = LedgerMark { changes: spans.changes, own: *own, forgotten: *settled };
-        if self.shares_ledger() { mark } else { LedgerMark::default() }
+        if self.has_ledger() { mark } else { LedgerMark::default() }
     }
 
     /// Returns the ledger, or its changes since `mark`, if there is anything to store. Store it
     /// after the keys, because a value counts as deleted if it is in a span but not in the store.
     pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Vec<u8>> {
-        if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
+        if !self.has_ledger() || mark == Some(self.ledger_mark()) {
             return None;
         }
         let spans = self.view.ledger().spans.since(mark.map_or(0, |mark| mark.changes));
@@ -57,8 +57,7 @@ impl SharedRef<'_> {
         }
         let span =
             Span { key, writer: self.env.short(write.writer), from: old.version, to: old.version };
-        let is_kept = old.withheld.is_none() && self.would_share_ledger();
-        is_kept.then(|| self.stored_spans([span].into_iter()))
+        old.withheld.is_none().then(|| self.stored_spans([span].into_iter()))
     }
 
     fn stored_spans(&self, spans: impl Iterator<Item = Span>) -> Vec<u8> {

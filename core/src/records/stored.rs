@@ -77,7 +77,7 @@ impl<'a> Stored<'a> {
         if !is_plain || horizon.max(key.version) > max_version || !entries.is_empty() {
             return Err(MALFORMED);
         }
-        let is_dead = generation == SET_ASIDE && write.is_some_and(|write| write.is_permanent());
+        let is_dead = generation == SET_ASIDE && write.is_some_and(|write| write.value.is_some());
         Ok(match generation {
             LEDGER => Stored::Ledger(key),
             _ => Stored::Key(SharedKey { withheld: is_dead.then_some(Withheld::Dead), ..key }),

@@ -44,6 +44,8 @@ pub struct Terms {
     pub(crate) has_skipped: bool,
     /// The section `stage` to send.
     pub(crate) stage: StartStage,
+    /// The part of `budget` for the whole ledger, or 0 if the message has at most a page of it.
+    pub(crate) ledger_bytes: usize,
 }
 
 /// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
@@ -177,6 +179,7 @@ impl View {
             accepts_channels: false,
             has_skipped: false,
             stage: StartStage::Ready,
+            ledger_bytes: 0,
         }
     }
 }
@@ -207,6 +210,13 @@ impl Terms {
             Extensions::remove_changes(&mut message);
         }
         Ok(message)
+    }
+
+    /// Makes room in a message on a stream for a ledger of `len` bytes, or for most of a full one.
+    pub(crate) fn add_room_for_ledger(&mut self, len: usize) {
+        const MIN_REST: usize = 8 << 10;
+        self.ledger_bytes = len.min(self.full_budget.saturating_sub(MIN_REST));
+        self.budget = self.full_budget.min(self.budget + self.ledger_bytes);
     }
 
     /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).

@@ -87,7 +87,7 @@ pub(super) fn admit(
     // A key has no version while its first write arrives in fragments.
     let held = held.as_ref().filter(|held| held.version > 0);
     let source = if peer.is_some() { WriteSource::Peer } else { WriteSource::File };
-    let objection = objection(keys, short, held, new.version, &write);
+    let objection = objection(keys, short, held, new, &write);
     let trust = if objection.is_some() || new.is_set_aside() {
         Trust::Dead
     } else if keys.read().too_far_ahead(new.version).is_some() {
@@ -164,17 +164,18 @@ fn exceeded_limit(
 }
 
 /// Returns the proof that a write is dead: that it was deleted or replaced, by a write that hosts
-/// have since forgotten. Only a value without a TTL can be dead.
+/// have since forgotten.
 fn objection(
     keys: &Keys<'_>,
     key: ShortId,
     held: Option<&SharedKey<'_>>,
-    version: u64,
+    new: &SharedKey<'_>,
     write: &SharedValue<'_>,
 ) -> Option<LedgerObjection> {
+    let version = new.version;
     let ledger = keys.read().view.ledger();
     let is_ahead = |version| keys.read().too_far_ahead(version).is_some();
-    if !write.is_permanent() {
+    if !keys.can_be_dead(new.key, write) {
         return None;
     }
     match held {
@@ -191,7 +192,7 @@ fn objection(
         Some(held) if held.version == version => None,
         // Nothing newer is forgotten. So if the value was replaced, it loses to the held write.
         _ if version >= ledger.forgotten => None,
-        _ => ledger.judge(key, keys.env().short(write.writer), version, is_ahead),
+        _ => ledger.judge(key, keys.covered_writer(write), version, is_ahead),
     }
 }
 
@@ -222,7 +223,7 @@ fn span_of_loser(
     won: &SharedKey<'_>,
 ) -> Option<Span> {
     let write = won.write()?;
-    let successor = keys.index.own_span.successor(keys.read(), keys.own, won.version, &write);
+    let successor = keys.successor(won.version, &write);
     let (writer, version) = successor.follows(Some(lost)).replaced?;
     Some(Span { key, writer, from: version, to: version })
 }

@@ -18,7 +18,7 @@ use crate::ground::usage::OtherUsage;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::ledger::Ledger;
 use crate::shared::losses::Losses;
-use crate::shared::own_span::{OwnId, OwnSpan};
+use crate::shared::own_span::{OwnId, OwnSpan, Successor};
 use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Remembered, Retention};
 use crate::shared::stubs::Stubs;
@@ -192,6 +192,23 @@ impl<'a> Keys<'a> {
         Limit::TtlKeys.check(count, 0, self.env().config.limits.ttl_keys)
     }
 
+    pub(super) fn can_be_dead(&self, key: &[u8], write: &SharedValue<'_>) -> bool {
+        write.can_be_dead(|| (self.index.events.is_watched)(key))
+    }
+
+    /// The short id of the [writer whose spans cover](SharedValue::covered_writer) a value.
+    pub(super) fn covered_writer(&self, write: &SharedValue<'_>) -> Option<ShortId> {
+        let id = write.covered_writer()?;
+        Some(if id == self.own.id { self.own.short } else { self.env().short(id) })
+    }
+
+    /// Prepares the entry in the ledger for the value that a write is about to replace.
+    #[inline]
+    pub(super) fn successor<'w>(&self, version: u64, write: &'w SharedValue<'w>) -> Successor<'w> {
+        let is_pack = self.index.events.is_watched;
+        self.index.own_span.successor(self.read(), self.own, version, write, is_pack)
+    }
+
     /// Queues a `WatchedWrite`, if the key is watched.
     #[inline]
     pub(super) fn tell_watchers(&mut self, version: Option<u64>, key: &[u8], value: Option<&[u8]>) {
@@ -215,7 +232,7 @@ impl<'a> Keys<'a> {
 
     /// Stores a write. Notes the old value in the ledger, so that it cannot return after a delete.
     pub(super) fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
-        let successor = self.index.own_span.successor(self.read(), self.own, new.version, write);
+        let successor = self.successor(new.version, write);
         let mut found = successor.follows(None);
         self.store(short, new, Some(write), |old| found = successor.follows(Some(old)));
         self.index.own_span.note_succession(&mut self.view.ledger, short, new.version, found);
@@ -429,8 +446,10 @@ impl Keys<'_> {
     /// Replaces an expired value by its [stub](super::stubs).
     fn free(&mut self, short: ShortId) {
         let Some(held) = self.get(short) else { return };
-        if held.withheld.is_some() {
-            return;
+        match held.withheld {
+            Some(Withheld::Dead) => return self.forget(short),
+            Some(Withheld::Ahead) => return,
+            None => {}
         }
         let Some(write) = held.write() else { return };
         let key = held.key.to_vec();

@@ -8,6 +8,9 @@
 //! sources. The host has seen the value replaced, or has set it aside. Or this process has written
 //! it. Or the host has taken the span from a peer, while it lacked none of its permanent values.
 //!
+//! A span of a key also covers its values with a TTL. A value that only an *overflow span* covers
+//! is in doubt, as the ledger has dropped what might have proved it dead. It counts as dead too.
+//!
 //! A host refuses a dead value, and objects to the peer that has sent it. That peer then *sets it
 //! aside*: it withholds the value and hides it from readers, but keeps it.
 
@@ -33,8 +36,6 @@ pub(crate) struct Ledger {
     pub(crate) forgotten: u64,
     /// The value of `forgotten` at the last [`settle`](Ledger::settle).
     pub(crate) settled: u64,
-    /// Whether the host has taken spans from a peer or a file.
-    pub(crate) is_inherited: bool,
     /// Set while the host withholds writes that are too far ahead. They may never take effect, so
     /// no peer may learn that they have replaced anything.
     pub(crate) is_doubtful: bool,
@@ -65,7 +66,6 @@ impl Ledger {
     pub(crate) fn inherit(&mut self, forgotten: u64, spans: impl Iterator<Item = Span>) {
         self.forgotten = self.forgotten.max(forgotten);
         for span in spans {
-            self.is_inherited = true;
             self.add(span);
         }
     }
@@ -104,26 +104,27 @@ impl Ledger {
         Some(end)
     }
 
-    /// Returns the objection to a permanent value that the host lacks, if that value is dead.
+    /// Returns the objection to a value that the host lacks, if that value is dead. Without a
+    /// `writer`, only the span of the key counts.
     ///
     /// A span proves nothing if its end `is_ahead` of the clock. The writes of that time may never
     /// take effect, and no writer can get above them.
     pub(crate) fn judge(
         &self,
         key: ShortId,
-        writer: ShortId,
+        writer: Option<ShortId>,
         version: u64,
         is_ahead: impl Fn(u64) -> bool,
     ) -> Option<LedgerObjection> {
         // Name the writer's span if there is one. With it, the writer can notice that an earlier
         // process with its id has made the span, and that the value is not dead.
-        if let Some(span) = self.of_writer(writer, version)
+        if let Some(span) = writer.and_then(|writer| self.of_writer(writer, version))
             && !is_ahead(span.to)
         {
             return Some(LedgerObjection { key, version, span: (span.from, span.to) });
         }
-        let span = self.spans.of_key(key)?;
-        let is_dead = version <= span.to && !is_ahead(span.to);
+        let is_dead =
+            self.spans.end_of_covering(key, writer, version).is_some_and(|to| !is_ahead(to));
         is_dead.then_some(LedgerObjection { key, version, span: (version, version) })
     }
 

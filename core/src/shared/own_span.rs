@@ -1,5 +1,5 @@
-//! Enters each value without a TTL into the [ledger](super::ledger) when a write replaces it. The
-//! ledger keeps such a value from returning after hosts have forgotten that write.
+//! Enters each value into the [ledger](super::ledger) when a write replaces it that hosts may
+//! forget while the value is live. The ledger then keeps that value from returning.
 //!
 //! The ledger consists of *spans*: ranges of versions. The replaced value of another process gets a
 //! span of its own. This process knows all its own writes, so one span covers many of them. A
@@ -9,10 +9,10 @@ use alloc::collections::VecDeque;
 
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
-use crate::shared::spans::MAX_SPANS;
+use crate::shared::spans::{ANY_WRITER, MAX_SPANS};
 use crate::shared::view::SharedRef;
 use crate::wire::ledger::Span;
-use crate::wire::shared::{HASH_BITS, SharedValue};
+use crate::wire::shared::{HASH_BITS, SharedValue, time_of};
 use crate::wire::short::{ShortId, short_id};
 
 /// One hour, as a difference of versions. A longer step of the clock starts a new span, because an
@@ -79,10 +79,11 @@ impl OwnSpan {
         own: OwnId<'_>,
         version: u64,
         write: &'a SharedValue<'a>,
+        is_pack: fn(&[u8]) -> bool,
     ) -> Successor<'a> {
         let own = (write.writer == own.id).then_some((own.short, self.steady.0));
         let covered = map.view.ledger.own.map_or(0, |span| span.to);
-        Successor { version, write, own, covered, cluster: map.env.cluster }
+        Successor { version, write, own, covered, cluster: map.env.cluster, is_pack }
     }
 
     /// Enters the value that a stored write has replaced into the ledger. Extends this process's
@@ -165,6 +166,8 @@ pub(super) struct Successor<'a> {
     /// The end of this process's span.
     covered: u64,
     cluster: u64,
+    /// Whether a key holds totals.
+    is_pack: fn(&[u8]) -> bool,
 }
 
 impl Successor<'_> {
@@ -177,11 +180,15 @@ impl Successor<'_> {
         let is_permanent = self.write.is_permanent();
         let is_steady = self.own.is_some_and(|(_, since)| (1..=self.version).contains(&since));
         let mut found = Succession { replaced: None, adds_uncovered: is_steady && is_permanent };
-        if let Some(held) = held
-            && held.withheld.is_none()
-            && let Some(old) = held.write()
-            && old.is_permanent()
-        {
+        let Some(held) = held.filter(|held| held.withheld.is_none()) else { return found };
+        let Some(old) = held.write().filter(|old| old.value.is_some()) else { return found };
+        if !old.is_permanent() {
+            // Hosts remember a write until it ends. That is enough, unless the old one ends later.
+            let outlasts = old.end_ms > self.write.expiry_ms().max(time_of(self.version));
+            if outlasts && self.version > held.version && !(self.is_pack)(held.key) {
+                found.replaced = Some((ANY_WRITER, held.version));
+            }
+        } else {
             let is_same_writer = old.writer == self.write.writer;
             if is_same_writer
                 && is_permanent

@@ -9,7 +9,6 @@ use alloc::vec::Vec;
 
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
-use crate::shared::spans::may_have_overflowed;
 use crate::shared::view::SharedRef;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerPage, LedgerSection, MAX_LINE_LEN, MIN_SPAN_LEN, Outline, Span};
@@ -24,10 +23,10 @@ pub(super) type Section = (LedgerSection<Vec<Span>>, usize);
 /// Returns the section `ledger` for a Syn. It has spans only if the host `sends_keys`.
 pub(crate) fn for_syn(map: SharedRef<'_>, sends_keys: bool, seed: u64) -> Option<Section> {
     let ledger = &map.view.ledger;
-    if !map.shares_ledger() && ledger.heard.is_none() {
+    if !map.has_ledger() && ledger.heard.is_none() {
         return None;
     }
-    let has_page = map.shares_ledger() && !ledger.is_doubtful && sends_keys;
+    let has_page = map.has_ledger() && !ledger.is_doubtful && sends_keys;
     Some(section(ledger, has_page.then_some(0), ledger.heard, PAGE_LEN, seed))
 }
 
@@ -40,7 +39,7 @@ pub(crate) fn for_answer<'a>(
     budget: usize,
     seed: u64,
 ) -> Option<Section> {
-    if !map.shares_ledger() {
+    if !map.has_ledger() {
         return None;
     }
     let ledger = &map.view.ledger;
@@ -49,15 +48,32 @@ pub(crate) fn for_answer<'a>(
     let theirs = Extensions::ledger(syn).map(|section| section.outline);
     let lacking = theirs.map_or(0, |theirs| ledger.spans.outline().len.saturating_sub(theirs.len));
     let max_len = budget.min(PAGE_LEN + lacking as usize * MAX_LINE_LEN);
-    let (mut out, max_len) =
-        section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed);
-    if !has_page && may_have_overflowed(out.outline) {
-        // The peer needs the highest forgotten version, to warn that it may revive deleted keys.
-        // Send that in an empty page. The wrong nonce keeps the peer from taking the page.
-        let nonce = !syn.sender.nonce;
-        out.page = Some(LedgerPage { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
-    }
-    Some((out, max_len))
+    Some(section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed))
+}
+
+/// Returns the section with all spans, for a peer that takes them once the round is complete. That
+/// round brings all values that this host had at its start, however fast others are written.
+pub(crate) fn whole(map: SharedRef<'_>, nonce: u64) -> Option<Section> {
+    let ledger = &map.view.ledger;
+    Some(section(ledger, (!ledger.is_doubtful).then_some(nonce), None, whole_len(map), 0))
+}
+
+/// An upper bound on the size of that section, or 0 if the host has no ledger.
+pub(crate) fn whole_len(map: SharedRef<'_>) -> usize {
+    // The further lines are for the start of the section, and for the newest span of this process.
+    let lines = map.view.ledger.spans.outline().len as usize + 3;
+    if map.has_ledger() { lines * MAX_LINE_LEN } else { 0 }
+}
+
+/// Whether the sender of a message may have spans that this host lacks.
+pub(crate) fn may_lack_spans(map: SharedRef<'_>, message: &Message<'_>) -> bool {
+    Extensions::ledger(message).is_some_and(|it| it.outline != map.view.ledger.spans.outline())
+}
+
+/// Whether this host may have spans that the sender of a message lacks.
+pub(crate) fn may_have_more_spans(map: SharedRef<'_>, message: &Message<'_>) -> bool {
+    let theirs = Extensions::ledger(message).map(|section| section.outline);
+    map.has_ledger() && theirs != Some(map.view.ledger.spans.outline())
 }
 
 /// Returns the section with only the newest span of this process.
@@ -89,10 +105,7 @@ fn section(
 /// Whether `message` is the first SynAck with a ledger, and that ledger differs from this host's.
 /// The host then needs another round at once, to learn of old deletes while the peer still runs.
 pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool {
-    message.kind == Kind::SynAck
-        && map.view.ledger.heard.is_none()
-        && Extensions::ledger(message)
-            .is_some_and(|theirs| theirs.outline != map.view.ledger.spans.outline())
+    message.kind == Kind::SynAck && map.view.ledger.heard.is_none() && may_lack_spans(map, message)
 }
 
 /// Whether to send the flag `lasting`: this host also keeps old keys with a TTL while they may be

@@ -2,8 +2,9 @@
 //! span is a range of versions, either of one key or, with the key 0, of all keys that one host has
 //! written.
 //!
-//! Its contents depend only on the spans that were added, and not on their order. So hosts that
-//! exchange their tables end up with equal ones.
+//! A full table drops spans, and keeps only their range of versions in an *overflow span*. That is
+//! the span of a made-up key, for one writer or for all. Hosts that exchange their tables end up
+//! with equal ones.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -15,9 +16,12 @@ use crate::wire::short::ShortId;
 /// The number of spans that every host keeps. It is part of the protocol.
 pub(crate) const MAX_SPANS: usize = 8192;
 
-/// Whether a table may have dropped spans. Half full counts, as a table shrinks when spans merge.
-pub(super) const fn may_have_overflowed(outline: Outline) -> bool {
-    outline.len >= MAX_SPANS as u64 / 2
+/// The writer of a span whose values have several.
+pub(super) const ANY_WRITER: ShortId = 0;
+
+/// The key of a writer's overflow span.
+const fn overflow_key(writer: ShortId) -> ShortId {
+    !writer
 }
 
 /// The place of a span in the table.
@@ -78,6 +82,23 @@ impl Spans {
         self.all.get(&SpanPlace::Key(key)).map(|held| held.0)
     }
 
+    /// The end of the span of `key` that covers `version`, or else that of an overflow span which
+    /// covers this version of `writer`.
+    pub(crate) fn end_of_covering(
+        &self,
+        key: ShortId,
+        writer: Option<ShortId>,
+        version: u64,
+    ) -> Option<u64> {
+        if let Some(span) = self.of_key(key).filter(|span| version <= span.to) {
+            return Some(span.to);
+        }
+        let overflows = [writer?, ANY_WRITER].map(|writer| self.of_key(overflow_key(writer)));
+        let span =
+            overflows.into_iter().flatten().find(|it| (it.from..=it.to).contains(&version))?;
+        Some(span.to)
+    }
+
     fn is_within_writer(&self, span: &Span) -> bool {
         self.of_writer(span.writer, span.from).is_some_and(|held| span.to <= held.to)
     }
@@ -120,25 +141,44 @@ impl Spans {
     }
 
     /// Removes the spans of keys that their writer's span includes, and then those beyond
-    /// [`MAX_SPANS`]. The writers with the most spans lose their oldest ones. So the short-lived
-    /// keys of a busy writer do not displace the one key of another.
+    /// [`MAX_SPANS`].
     pub(crate) fn trim(&mut self) {
         let is_included = |span: &Span| span.key != 0 && self.is_within_writer(span);
-        let (mut surplus, mut rest): (Vec<Span>, Vec<Span>) = self.since(0).partition(is_included);
-        if rest.len() > MAX_SPANS {
-            rest.sort_by_key(|span| (span.writer, span.key != 0, Reverse(span.to)));
-            let writers = rest.chunk_by(|one, other| one.writer == other.writer);
-            let mut ranked: Vec<_> = writers.flat_map(|spans| spans.iter().enumerate()).collect();
-            ranked.sort_by_key(|(rank, span)| (*rank, Reverse(span.to)));
-            surplus.extend(ranked[MAX_SPANS..].iter().map(|(_, span)| **span));
+        for span in Vec::from_iter(self.since(0).filter(is_included)) {
+            self.remove(&span);
         }
-        surplus.iter().for_each(|span| self.remove(span));
+        while self.all.len() > MAX_SPANS {
+            let surplus = self.surplus();
+            surplus.iter().for_each(|(_, span)| self.remove(span));
+            // Keys that several hosts overwrite would keep all recent versions in doubt. The spans
+            // of their writers usually cover their values.
+            for (rank, span) in surplus.into_iter().filter(|(_, it)| it.writer != ANY_WRITER) {
+                let writer = if rank == 0 { ANY_WRITER } else { span.writer };
+                self.add(Span { key: overflow_key(writer), writer, ..span });
+            }
+        }
         self.trimmed = self.changes;
+    }
+
+    /// The spans beyond [`MAX_SPANS`], each with its rank among those of its writer. The writers
+    /// with the most spans lose their oldest ones. So the short-lived keys of a busy writer do not
+    /// displace the one key of another.
+    fn surplus(&self) -> Vec<(usize, Span)> {
+        let mut all = Vec::from_iter(self.since(0));
+        all.sort_by_key(|it| {
+            (it.writer, it.key != overflow_key(it.writer), it.key != 0, Reverse(it.to))
+        });
+        let writers = all.chunk_by(|one, other| one.writer == other.writer);
+        let mut ranked =
+            Vec::from_iter(writers.flat_map(|spans| spans.iter().copied().enumerate()));
+        ranked
+            .sort_by_key(|(rank, it)| (*rank, it.key != overflow_key(ANY_WRITER), Reverse(it.to)));
+        ranked.split_off(MAX_SPANS)
     }
 }
 
 fn joined(one: Span, other: Span) -> Span {
-    let writer = if one.writer == other.writer { one.writer } else { 0 };
+    let writer = if one.writer == other.writer { one.writer } else { ANY_WRITER };
     Span { key: one.key, writer, from: one.from.min(other.from), to: one.to.max(other.to) }
 }
 
@@ -176,5 +216,16 @@ mod tests {
         let table = table([span(1, 1, 1, 1)].into_iter().chain(busy));
         assert_eq!(table.outline().len, MAX_SPANS as u64);
         assert_eq!((table.of_key(1), table.of_key(10)), (Some(span(1, 1, 1, 1)), None));
+        assert!(table.end_of_covering(10, Some(2), 10).is_some(), "its value is in doubt");
+        assert_eq!(table.end_of_covering(10, Some(1), 10), None, "that of another writer is not");
+    }
+
+    #[test]
+    fn too_many_writers_leave_only_the_versions_of_the_oldest_in_doubt() {
+        let last = 10 + MAX_SPANS as u64 + 5;
+        let table = table((10..last).map(|n| span(n, n, n, n)));
+        assert_eq!(table.outline().len, MAX_SPANS as u64);
+        let is_covered = |version| table.end_of_covering(1, Some(1), version).is_some();
+        assert_eq!([9, 10, 15, 16].map(is_covered), [false, true, true, false]);
     }
 }

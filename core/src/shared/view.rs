@@ -142,14 +142,9 @@ impl<'a> SharedRef<'a> {
         is_ahead.then(|| time.saturating_sub(self.now_ms()))
     }
 
-    /// Whether the ledger belongs in messages and files. A node shares it from the start, because
-    /// all members can be replaced between a delete and the time when it is forgotten.
-    pub(crate) fn shares_ledger(self) -> bool {
-        !self.view.ledger.is_empty() && self.would_share_ledger()
-    }
-
-    /// What [`shares_ledger`](Self::shares_ledger) would return if the ledger were not empty.
-    pub(crate) fn would_share_ledger(self) -> bool {
-        self.view.ledger.forgotten > 0 || self.view.ledger.is_inherited || self.env.is_node()
+    /// Whether the ledger has anything for messages and files. It goes there before any delete is
+    /// forgotten, because all members can be replaced until then.
+    pub(crate) fn has_ledger(self) -> bool {
+        !self.view.ledger.is_empty()
     }
 }

@@ -13,6 +13,7 @@ use crate::ground::sink::{Sink, Storage};
 use crate::shared::incoming;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
+use crate::shared::spans::ANY_WRITER;
 use crate::shared::stamp::{stamp, stamp_default, version_at};
 use crate::shared::view::{SharedRef, SharedView};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
@@ -221,7 +222,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         now
     }
 
-    /// Writes a shared key. A permanent value gets a version above `floor`.
+    /// Writes a shared key, with a version above `floor`.
     fn write(&mut self, floor: u64, draft: Unversioned<'_>) -> Result<u64, Error> {
         let Unversioned { key, value, end_ms, now } = draft;
         Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
@@ -245,7 +246,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
-        let floor = if is_permanent { floor } else { self.keys.remembered().floor(end_ms) };
+        let floor =
+            if is_permanent { floor } else { floor.max(self.keys.remembered().floor(end_ms)) };
         let map = self.keys.read();
         let own_id = self.keys.own.id;
         let (writer, stamp) = match now {
@@ -258,9 +260,9 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let version = written.put(&mut bytes, key, stamp);
         // Peers would take a new value for a dead one if the ledger covered it. That can happen
         // only after the clock was set back, or if a peer has sent a span from the future.
-        if is_permanent
-            && self.keys.read().shares_ledger()
-            && let Some(floor) = self.covered_until(short, version, now.is_none())
+        if self.keys.can_be_dead(key, &written)
+            && let Some(floor) =
+                self.covered_until(short, self.keys.covered_writer(&written), version)
         {
             return self.write(floor, draft);
         }
@@ -296,17 +298,17 @@ impl<S: SharedSink> SharedWriter<'_, S> {
 
     /// If the ledger covers a new value of this host, returns the version that it must exceed.
     #[inline]
-    fn covered_until(&self, key: ShortId, version: u64, is_default: bool) -> Option<u64> {
+    fn covered_until(&self, key: ShortId, writer: Option<ShortId>, version: u64) -> Option<u64> {
         let map = self.keys.read();
         let ledger = map.view.ledger();
-        if !is_default && let Some(end) = ledger.covered_until(self.keys.own.short, version) {
+        if let Some(end) = writer.and_then(|writer| ledger.covered_until(writer, version)) {
             return Some(end);
         }
         if version >= ledger.forgotten {
             return None;
         }
-        let end = ledger.spans.of_key(key)?.to;
-        (version <= end && map.too_far_ahead(end).is_none()).then_some(end)
+        let end = ledger.spans.end_of_covering(key, writer, version)?;
+        map.too_far_ahead(end).is_none().then_some(end)
     }
 
     fn count_write(&mut self, end_ms: u64) {
@@ -339,10 +341,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     ) {
         let Some(copy) = self.keys.get(key) else { return };
         let Some(write) = copy.write() else { return };
-        if copy.gossiped_version() != version || !write.is_permanent() {
+        if copy.gossiped_version() != version || !self.keys.can_be_dead(copy.key, &write) {
             return;
         }
-        let writer = self.keys.env().short(write.writer);
+        let writer = self.keys.covered_writer(&write).unwrap_or(ANY_WRITER);
         // A host that passes an objection on can lack its span, so look in this host's ledger.
         let is_written_again = if span == (version, version) {
             self.write_above_ledger(key)
@@ -385,7 +387,8 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     fn write_above(&mut self, span: (u64, u64), key: ShortId) -> bool {
         let Some(copy) = self.keys.get(key) else { return false };
         let Some(write) = copy.write() else { return false };
-        let is_own = copy.is_written_here && write.writer == self.keys.own.id;
+        let is_own =
+            copy.is_written_here && write.is_permanent() && write.writer == self.keys.own.id;
         let ledger = self.keys.read().view.ledger();
         if !is_own || self.keys.index.own_span.has_made(ledger, span) {
             return false;

@@ -27,7 +27,6 @@ pub(crate) struct Checks {
     refusals: u64,
     untimed_writes: u64,
     overruled_writes: u64,
-    revived_keys: u64,
     ignored_calls: u64,
     /// The number of keys that were too far ahead of the host's clock at the last check.
     keys_ahead: u64,
@@ -40,7 +39,6 @@ impl Checks {
     pub(crate) fn run(&mut self, host: HostParts<'_>, queue: &mut WarningQueue) {
         self.check_untimed_writes(host.state, queue);
         self.check_overruled_writes(host.state, queue);
-        self.check_revived_keys(host.state, queue);
         self.check_ignored_calls(host, queue);
         self.check_refusals(host.state, queue);
         self.check_duplicate_id(host, queue);
@@ -68,17 +66,6 @@ impl Checks {
             };
             if queue.add(warning, state.env.elapsed_ms) {
                 self.overruled_writes = losses.overruled_count;
-            }
-        }
-    }
-
-    fn check_revived_keys(&mut self, state: &State, queue: &mut WarningQueue) {
-        let revived = state.shared_map.revived();
-        if revived.count > self.revived_keys {
-            let count = revived.count - self.revived_keys;
-            let warning = Warning::RevivedKeys { count, key: revived.last_key.clone() };
-            if queue.add(warning, state.env.elapsed_ms) {
-                self.revived_keys = revived.count;
             }
         }
     }

@@ -25,8 +25,6 @@ pub enum Warning {
     UntimedWrites { count: u64 },
     /// Writes of this host have lost to writes from a clock that is ahead.
     OverruledWrites { count: u64, key: Vec<u8>, winner: Vec<u8>, ahead_ms: u64 },
-    /// Stored keys have reached a cluster that may have deleted them.
-    RevivedKeys { count: u64, key: Vec<u8> },
     /// Sets or deletes were ignored, because their keys hold totals.
     KeysOfTotals { count: u64, key: Vec<u8> },
     /// The host ignores all peers, because its clock shows a time long before its own start.
@@ -111,7 +109,6 @@ impl Warning {
             Warning::FutureWrite(_) => "future write",
             Warning::UntimedWrites { .. } => "untimed writes",
             Warning::OverruledWrites { .. } => "overruled writes",
-            Warning::RevivedKeys { .. } => "revived keys",
             Warning::KeysOfTotals { .. } => "keys of totals",
             Warning::ClockFarBehind | Warning::PeerFarAhead { .. } => "clock",
             Warning::UnpaddedRequest => "padding",
@@ -180,15 +177,6 @@ impl fmt::Display for Warning {
                 key_and_more(key, *count),
                 winner.escape_ascii(),
                 ahead_ms / 1000
-            ),
-            Warning::RevivedKeys { count, key } => write!(
-                f,
-                "this host has brought {} from its data directory, state file or snapshot into a \
-                 cluster that lacked them. They may have been deleted: the cluster has seen too \
-                 many deletes since to tell. Check the keys, and delete them again if so. To avoid \
-                 this, remove the stored state of a host that was away for long before you start \
-                 it",
-                keys_such_as(key, *count)
             ),
             Warning::KeysOfTotals { count, key } => write!(
                 f,

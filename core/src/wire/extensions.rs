@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::call::{CallSection, StartStage};
 use crate::wire::doubts;
-use crate::wire::ledger::{LedgerObjection, LedgerSection, MAX_LINE_LEN, Span};
+use crate::wire::ledger::{LedgerObjection, LedgerSection, MAX_HEAD_LEN, MAX_LINE_LEN, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
 use crate::wire::push::{Features, Push};
@@ -43,6 +43,10 @@ pub(crate) struct Extensions<'a> {
     pub(crate) receipt: Option<&'a Receipt>,
     /// The section `ledger`, which lists replaced shared values, and its maximum size in bytes.
     pub(crate) ledger: Option<(LedgerSection<Vec<Span>>, usize)>,
+    /// The space that the section `ledger` must get.
+    pub(crate) ledger_bytes: usize,
+    /// Whether the receiver needs at least the start of that section, to compare the ledgers.
+    pub(crate) wants_outline: bool,
     pub(crate) objections: Vec<LedgerObjection>,
     pub(crate) doubts: Option<&'a [doubts::Line]>,
     /// The sender's place in the tree of forwarding nodes, and any invitation to its shared memory.
@@ -184,7 +188,10 @@ impl Extensions<'_> {
 impl Extensions<'_> {
     /// The space for the sections that must be in the message.
     pub(crate) fn required_len(&self) -> usize {
-        self.features.len() + self.time.map_or(0, |_| Time::LEN) + self.last_len()
+        self.features.len()
+            + self.time.map_or(0, |_| Time::LEN)
+            + self.ledger_bytes
+            + self.last_len()
     }
 
     /// Whether the sections must be sent even if the round needs no further message.
@@ -192,10 +199,11 @@ impl Extensions<'_> {
         !self.objections.is_empty()
     }
 
-    /// The space that the section `objections` needs to avoid truncation. It is doubled, because
-    /// `put` gives up to half of the free space to the section `ledger`.
+    /// The space that the section `objections` and the start of `ledger` need to avoid truncation.
+    /// It is doubled, because `put` gives up to half of the free space to the section `ledger`.
     pub(crate) const fn wanted_len(&self) -> usize {
-        2 * self.objections.len() * MAX_LINE_LEN
+        let outline = if self.wants_outline && self.ledger.is_some() { MAX_HEAD_LEN } else { 0 };
+        2 * (self.objections.len() * MAX_LINE_LEN + outline)
     }
 
     /// The space for the required sections that are written after `ledger` and `objections`.
@@ -241,6 +249,7 @@ impl Extensions<'_> {
         put(out, tag::RECEIPT, self.receipt, Receipt::put);
         if let Some((ledger, max_len)) = &self.ledger {
             let room = free(out) / if self.objections.is_empty() { 1 } else { 2 };
+            let room = room.max(self.ledger_bytes);
             out.section(tag::LEDGER, room.min(*max_len), 1, |out, space| ledger.put(out, space));
         }
         if !self.objections.is_empty() {

@@ -17,7 +17,7 @@ pub(crate) const MAX_LINE_LEN: usize = 35;
 pub(crate) const MIN_SPAN_LEN: usize = 18;
 
 /// The maximum size of the section `ledger` without its spans, in bytes.
-const MAX_HEAD_LEN: usize = 34;
+pub(crate) const MAX_HEAD_LEN: usize = 34;
 
 /// One line of a *ledger*: a range of versions of shared values without a TTL. The host holds each
 /// of these values, or it was replaced.
@@ -67,6 +67,13 @@ pub(crate) struct LedgerPage<S> {
     /// In a round's first answer, identifies the one process that may add the spans to its ledger.
     pub(crate) nonce: u64,
     pub(crate) spans: S,
+}
+
+impl LedgerPage<Reader<'_>> {
+    pub(crate) fn decoded(self) -> LedgerPage<Vec<Span>> {
+        let spans = Span::all(self.spans).collect();
+        LedgerPage { forgotten: self.forgotten, nonce: self.nonce, spans }
+    }
 }
 
 /// The section `ledger`. `S` holds the spans.

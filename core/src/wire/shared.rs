@@ -12,8 +12,8 @@ use super::varint;
 /// field of the participant delta.
 const ENTRY_KEY: &[u8] = b"=";
 
-/// The writer of a *default*: a value whose version is too low to replace any unseen write. Its real
-/// writer's spans in the ledger could cover such a version.
+/// The writer of a *default*: a value whose version is too low to replace any unseen write. Its
+/// real writer's spans in the ledger could cover such a version.
 pub(crate) const DEFAULT_WRITER: &[u8] = b"plasmid-default";
 
 /// The number of low bits in a shared key's version that can hold a hash of the write. The higher
@@ -68,6 +68,18 @@ impl<'a> SharedValue<'a> {
     /// Whether the write sets a value without a TTL.
     pub(crate) const fn is_permanent(&self) -> bool {
         self.value.is_some() && self.end_ms == 0
+    }
+
+    /// Whether the ledger can prove that this write was replaced. It never judges a pack of totals,
+    /// because hosts still merge the records of an old one.
+    pub(crate) fn can_be_dead(&self, is_pack: impl FnOnce() -> bool) -> bool {
+        self.is_permanent() || self.value.is_some() && !is_pack()
+    }
+
+    /// The writer whose spans in the ledger cover this value. They cover no default, and no value
+    /// with a TTL.
+    pub(crate) fn covered_writer(&self) -> Option<&'a [u8]> {
+        (self.is_permanent() && self.writer != DEFAULT_WRITER).then_some(self.writer)
     }
 
     /// Whether this stands for a write whose value has expired, and was freed.

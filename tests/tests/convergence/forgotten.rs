@@ -8,7 +8,7 @@ use std::time::Duration;
 use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, Mode, Rounds};
-use plasmid_tests::kit::{self, A, B, Link, host_with, next_warning};
+use plasmid_tests::kit::{self, A, B, Link, host_with};
 use plasmid_tests::seeds::first_seed;
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
@@ -403,7 +403,7 @@ fn delete_tokens(member: &mut Host) {
 }
 
 #[test]
-fn a_host_that_brings_keys_back_from_its_store_warns_with_their_number() {
+fn keys_stay_deleted_after_the_ledger_has_overflowed() {
     const NEW_KEYS: usize = 2_000;
     let time = Time::new();
     let (mut member, stored) = tokens_of_a_killed_job(&time);
@@ -421,22 +421,17 @@ fn a_host_that_brings_keys_back_from_its_store_warns_with_their_number() {
         let mut member = time.restore("member", &member, 0);
         let mut back = time.restore("away", form, 0);
         let mut sibling = time.restore("sibling", &stored[1], 0);
-        let mut warnings = Vec::new();
         for _ in 0..50 {
             rounds(&mut back, &mut sibling, 2);
             meet(&mut back, &mut member);
-            warnings.extend(next_warning(&mut back));
         }
-        let count = member.view().shared_len() - NEW_KEYS - ["kept"].len();
-        assert_eq!(set_aside(&back).len(), TOKENS - count, "the warning must omit these");
-        let [warning] = &warnings[..] else { panic!("{warnings:?}") };
-        assert!(warning.contains(&format!(" {count} shared keys")), "{warning}");
-        assert!(warning.contains("'token/") && next_warning(&mut member).is_none(), "{warning}");
+        assert_eq!(member.view().shared_len(), NEW_KEYS + ["kept"].len());
+        assert_eq!((set_aside(&back).len(), set_aside(&sibling).len()), (TOKENS, TOKENS));
     }
 }
 
 #[test]
-fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
+fn restarts_and_deploys_with_a_full_ledger_set_nothing_aside() {
     let time = Time::new();
     let mut member = tokens_of_a_killed_job(&time).0;
     delete_tokens(&mut member);
@@ -451,13 +446,13 @@ fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
         let (mut peer, mut new) = (time.restore("peer", &stored_peer[form], 0), time.start("new"));
         rounds(&mut member, &mut peer, 3);
         rounds(&mut new, &mut member, 3);
-        // Neither is a key suspect that a partition has held up.
+        // Neither is a key in doubt that a partition has held up.
         set(&mut member, &format!("late/{form}"));
         overflow(&mut peer);
         rounds(&mut member, &mut peer, 3);
         for host in [&mut member, &mut peer, &mut new] {
             assert!(has(host, &format!("missed/{form}")));
-            assert_eq!(next_warning(host), None);
+            assert!(set_aside(host).is_empty());
         }
     }
 }
@@ -601,21 +596,24 @@ fn the_keys_that_damage_has_cost_are_not_taken_for_deleted() {
 }
 
 #[test]
-fn a_host_without_a_node_sends_its_ledger_only_after_it_has_forgotten_a_key() {
-    let has_ledger = |host: &mut Host| {
-        let syn = host.initiate(1200).expect("a valid budget");
-        !Message::decode(&syn).expect("a valid message").skipped.is_empty()
-    };
-    let [mut a, mut b] =
-        ["a", "b"].map(|id| host_with(id, Config { pad_datagrams: false, ..config() }));
-    set(&mut a, "guest");
-    datagrams(&mut b, &mut a, 1200, 4);
-    delete(&mut a, "guest");
-    assert!(!has_ledger(&mut a));
-    overflow(&mut a);
-    assert!(has_ledger(&mut a));
-    (0..2).for_each(|_| _ = datagrams(&mut b, &mut a, 1200, 4));
-    assert_eq!(set_aside(&b), ["guest"]);
+fn a_value_with_a_ttl_stays_away_after_a_write_that_has_ended_earlier() {
+    for ttl in [Some(Duration::from_millis(1)), None] {
+        let time = Time::new();
+        let (mut member, mut away) = (time.start("member"), time.start("away"));
+        member.set_shared(b"guest", b"on", Some(Duration::from_secs(3600))).expect("a write");
+        rounds(&mut away, &mut member, 1);
+        member.set_shared(b"guest", b"off", ttl).expect("a write");
+        delete(&mut member, "guest");
+        time.pass(10);
+        overflow(&mut member);
+        rounds(&mut away, &mut member, 2);
+        assert!(!has(&member, "guest"));
+        assert_eq!(set_aside(&away), ["guest"]);
+
+        away.tick(Duration::from_millis(time.pass(3_600_000)));
+        away.tick(Duration::from_millis(time.pass(3_700_000)));
+        assert!(set_aside(&away).is_empty(), "the value has expired");
+    }
 }
 
 #[test]

@@ -42,6 +42,15 @@ fn is_catching_up(message: &[u8]) -> bool {
     Message::decode(message).expect("a valid message").catch_up.is_some()
 }
 
+/// `sections.json` has the vectors of the ledger.
+#[track_caller]
+fn assert_without_ledger(name: &str, written: &[u8]) {
+    const LEDGER: u64 = 34;
+    let mut message = Message::decode(written).expect("a valid message");
+    message.skipped.retain(|(tag, _)| *tag != LEDGER);
+    assert_message(name, &message.encode());
+}
+
 fn set_shared(host: &mut Host, key: &[u8], value: &[u8], ttl: Option<u64>) -> u64 {
     host.set_shared(key, value, ttl.map(Duration::from_millis)).expect("a small value")
 }
@@ -317,24 +326,24 @@ fn shared_keys() {
     let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
     set_shared(&mut a, b"flag", b"on", None);
     let syn = initiate(&mut a);
-    assert_message("syn_with_a_shared_key", &syn);
-    assert_message("want_of_a_shared_key", &answer(&mut b, &syn));
-    assert_message("shared_key", &answer(&mut a, &initiate(&mut b)));
+    assert_without_ledger("syn_with_a_shared_key", &syn);
+    assert_without_ledger("want_of_a_shared_key", &answer(&mut b, &syn));
+    assert_without_ledger("shared_key", &answer(&mut a, &initiate(&mut b)));
     run_round(&mut a, &mut b);
     b.delete_shared(b"flag").expect("within the limits");
-    assert_message("deleted_shared_key", &answer(&mut b, &initiate(&mut a)));
+    assert_without_ledger("deleted_shared_key", &answer(&mut b, &initiate(&mut a)));
     run_round(&mut a, &mut b);
     set_shared(&mut b, b"lease", b"b", Some(30_000));
-    assert_message("shared_key_with_a_ttl", &answer(&mut b, &initiate(&mut a)));
+    assert_without_ledger("shared_key_with_a_ttl", &answer(&mut b, &initiate(&mut a)));
     run_round(&mut a, &mut b);
 
     set_shared(&mut a, b"large", &[7; 1000], None);
     let syn = b.initiate(MIN_BUDGET).expect("a valid budget");
     let first = answer_within(&mut a, &syn, MIN_BUDGET);
-    assert_message("fragment_of_a_shared_key", &first);
+    assert_without_ledger("fragment_of_a_shared_key", &first);
     b.receive(&first, MIN_BUDGET).expect("a valid message");
     let syn = b.initiate(MIN_BUDGET).expect("a valid budget");
-    assert_message("syn_with_a_fragment_of_a_shared_key", &syn);
+    assert_without_ledger("syn_with_a_fragment_of_a_shared_key", &syn);
 }
 
 /// Two writes have the same version. `hash_bits: 0` forces this, because a
