@@ -165,11 +165,11 @@ impl Node {
     }
 
     /// Waits until this node has the state of its cluster, and returns `true`. Returns `false` as
-    /// soon as it is clear that nobody has any: every seed and every local port has either refused
-    /// the connection, or has led to a node that found no state either.
+    /// soon as it is clear that nobody has any. If the cluster can span machines, its members first
+    /// get three seconds to call.
     ///
-    /// A seed that stays silent may hide the cluster, so the wait continues. Within ten seconds,
-    /// a node stops waiting for it if it holds shared keys, or if another seed has answered.
+    /// A seed that is silent or refuses connections may hide the cluster, so the wait continues.
+    /// Within ten seconds, a node stops waiting if it holds shared keys, or another seed answers.
     ///
     /// A node that was ready stays ready, and a default id does not change afterwards, unless a
     /// running member turns out to have the same one.

@@ -284,7 +284,7 @@ impl NodeBuilder {
         let mut notes = Vec::from_iter(make_eviction_work(&mut config));
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, warnings, .. } = network;
-        let Network { allows_remote, can_borrow, named_port, .. } = network;
+        let Network { allows_remote, spans_machines, can_borrow, named_port, .. } = network;
 
         if purpose != Purpose::Member {
             // Fail on an oversized seeds file. A member need not, as it rereads the file regularly.
@@ -325,6 +325,7 @@ impl NodeBuilder {
             own_addresses,
             port,
             can_borrow,
+            spans_machines,
             named_port,
             seeds,
             local_ports,

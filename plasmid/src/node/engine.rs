@@ -188,7 +188,7 @@ impl Engine {
             Membership::new(host.clone(), setup.place, listener, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
-        let search = Search::new(&host)?;
+        let search = Search::new(&host, setup.spans_machines)?;
         let mut status = Status { progress: search.progress(), ..Status::default() };
         status.addresses = addresses.card().addresses;
         status.problems.data_dir = setup.data_problems;

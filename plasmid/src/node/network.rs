@@ -30,6 +30,8 @@ pub(super) struct Network {
     /// Whether seeds may be on other machines. This requires the `listen` option, or a secret
     /// without `accept_unsealed`.
     pub(super) allows_remote: bool,
+    /// Whether the node allows other machines, and does not listen on loopback alone.
+    pub(super) spans_machines: bool,
     /// Messages about options that work, but are probably not meant as given.
     pub(super) warnings: Vec<String>,
 }
@@ -54,8 +56,10 @@ impl Network {
         let advertised = advertised.transpose()?;
         let own_addresses = OwnAddresses::new(listens_on, advertised);
         let local_ports = local_ports(listens_on);
+        let is_open = |at: SocketAddr| !at.ip().to_canonical().is_loopback();
+        let spans_machines = allows_remote && listens_on.is_none_or(is_open);
         let can_borrow = listen::has_no_port(listen)
-            && listens_on.is_some_and(|at| !at.ip().to_canonical().is_loopback())
+            && listens_on.is_some_and(is_open)
             && advertised.is_none_or(|at| Some(at.port()) == port);
 
         let is_remote = |at: SocketAddr| Seed::Address(at).is_remote() && !at.ip().is_unspecified();
@@ -85,6 +89,7 @@ impl Network {
             listener,
             port,
             can_borrow,
+            spans_machines,
             named_port: if listen::has_no_port(listen) { None } else { port },
             own_addresses,
             local_ports,

@@ -255,10 +255,13 @@ fn followers_have_their_own_limit_and_close_no_other_connection() {
 #[test]
 fn followers_are_refused_until_the_node_is_ready() {
     let (seed, address) = listen();
-    let agent = Agent::start(&["--seeds", &address, "--publish", "flags/"]);
+    let cluster = unique_name();
+    let arguments = ["--http", "0", "--seeds", &address, "--publish", "flags/"];
+    let agent = Agent::spawn(&mut command(&cluster, &arguments));
     assert_eq!(agent.ask("GET /healthz", &[]).status, 503);
     assert_eq!(refusal(&agent, ""), (503, "The server does not have the keys yet.\n".into()));
     drop(seed);
+    let _seed = Agent::spawn(&mut command(&cluster, &["--listen", &address]));
     Tab::admitted(&agent).follow_until(Follower::is_synced);
 }
 

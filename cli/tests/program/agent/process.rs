@@ -69,16 +69,19 @@ fn shared_keys_outlive_an_agent_with_a_data_directory() {
 #[test]
 fn health_waits_for_a_silent_seed_and_does_not_name_it() {
     let (seed, address) = listen();
-    let mut agent = Agent::start(&["--seeds", &address]);
+    let cluster = unique_name();
+    let mut agent = Agent::spawn(&mut command(&cluster, &["--http", "0", "--seeds", &address]));
     let reply = agent.ask("GET /healthz", &[]);
     assert_eq!(reply.status, 503);
     assert_eq!(reply.text(), "The node waits for the state of its cluster.\n");
 
-    // The seed now refuses connections, which shows that there is no cluster to wait for.
     drop(seed);
-    until(|| agent.ask("GET /healthz", &[]).status == 200);
     let mut log = BufReader::new(agent.child.stderr.take().expect("a pipe")).lines();
     assert!(log.any(|line| line.expect("text").contains(&address)));
+    assert_eq!(agent.ask("GET /healthz", &[]).status, 503, "the seed may be restarting");
+
+    let _seed = Agent::spawn(&mut command(&cluster, &["--listen", &address]));
+    until(|| agent.ask("GET /healthz", &[]).status == 200);
 }
 
 #[test]

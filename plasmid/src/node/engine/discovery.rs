@@ -158,9 +158,13 @@ impl Discovery {
     }
 
     /// Names a seed behind which there may be a node that this one does not know.
-    pub(super) fn pending_seed(&self) -> Option<String> {
+    pub(super) fn pending_seed(&self, cx: &Context) -> Option<String> {
+        // A visitor founds no cluster, and a person waits for its result. A member behind NAT can
+        // be a seed although it cannot call its own address.
+        let is_seed = |card: &Card| card.addresses.iter().any(|at| self.seeds.contains(*at));
+        let may_skip = cx.card.is_none_or(is_seed);
         let name = self.lookups.pending().next().map(ToString::to_string);
-        name.or_else(|| Some(self.seeds.pending(&self.history)?.to_string()))
+        name.or_else(|| Some(self.seeds.pending(&self.history, may_skip)?.to_string()))
     }
 
     /// Whether every seed has closed the connection without an answer.

@@ -30,6 +30,8 @@ pub(crate) struct Setup {
     pub(crate) port: Option<u16>,
     /// Whether the node has taken the first free port, and other machines can reach its ports.
     pub(crate) can_borrow: bool,
+    /// Whether the cluster can have members on other machines.
+    pub(crate) spans_machines: bool,
     /// The port, if the program has named it.
     pub(crate) named_port: Option<u16>,
     pub(crate) seeds: Vec<Seed>,

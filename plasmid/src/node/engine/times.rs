@@ -169,6 +169,9 @@ pub(super) fn adoption(line: Option<Duration>) -> Duration {
 /// cluster, of a needed member that has answered before, and of some failed member.
 pub(super) const EAGER_RETRY: Duration = scale(TICK, 2, 1);
 
+/// The time in which the members of a running cluster call a seed that has restarted.
+pub(super) const CALL_TIME: Duration = EAGER_RETRY.saturating_add(TICK);
+
 /// The longest delay between any two calls. Even a healthy cluster calls its seeds this often:
 /// after a partition, each half can look complete.
 pub(super) const SLOW_RETRY: Duration = scale(TICK, 30, 1);

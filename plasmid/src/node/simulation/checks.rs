@@ -13,6 +13,9 @@ use crate::node::status::Progress;
 pub(super) const MS: Duration = Duration::from_millis(1);
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
+/// The time in which a new cluster that can span machines becomes ready.
+pub(super) const FOUNDING: Duration = Duration::from_secs(4);
+
 /// Starts `count` nodes on as many machines, and runs them until they have converged and settled.
 pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
     Cluster::new(count, 1, seed).settle()
@@ -51,7 +54,7 @@ impl Cluster {
 
     /// Runs a new cluster until it has converged and settled.
     pub(super) fn settle(mut self) -> Self {
-        self.advance(SECOND);
+        self.advance(FOUNDING);
         self.converge(10 * SECOND);
         self.advance(10 * SECOND);
         self

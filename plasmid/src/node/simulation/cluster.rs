@@ -119,6 +119,7 @@ impl<C> World<C> {
             setbacks: Vec::new(),
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             can_borrow: false,
+            spans_machines: count > per_machine,
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(FakeDisk::default),
             dir: None,

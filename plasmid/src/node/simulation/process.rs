@@ -46,6 +46,7 @@ pub(super) struct Node {
     pub(super) port: Option<u16>,
     /// Whether the node has chosen that port itself.
     pub(super) can_borrow: bool,
+    pub(super) spans_machines: bool,
     pub(super) seeds: Vec<Seed>,
     /// The disk with the node's file, if it has one.
     pub(super) disk: Option<FakeDisk>,
@@ -139,6 +140,7 @@ impl Node {
             place: self.place.clone(),
             port: self.port,
             can_borrow: self.can_borrow,
+            spans_machines: self.spans_machines,
             named_port: if self.can_borrow { None } else { self.port },
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::checks::{FOUNDING, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
@@ -11,7 +11,7 @@ use crate::sys::fake_disk::FakeDisk;
 fn with_old_node() -> Cluster {
     let mut cluster = Cluster::switched_off(2, 2, 1).seeded_by(&[0]);
     cluster.start(0);
-    cluster.advance(SECOND);
+    cluster.advance(FOUNDING);
     cluster.set_flag(0, "sale");
     cluster
 }
@@ -47,7 +47,7 @@ fn an_empty_sibling_without_seeds_is_not_the_cluster() {
     cluster.network.lookup_time = 3 * SECOND;
     cluster.nodes[3].seeds.clear();
     cluster.start(3);
-    cluster.advance(SECOND);
+    cluster.advance(FOUNDING);
     assert!(cluster.progress(3).is_settled);
     cluster.start(2);
     check_waits(&mut cluster, &[2], 3 * SECOND - SECOND / 10);
@@ -77,12 +77,42 @@ fn siblings_keep_trying_a_seed_that_starts_later() {
 }
 
 #[test]
-fn a_lone_node_knows_at_once_that_nobody_has_any_state() {
-    let mut cluster = Cluster::switched_off(3, 2, 1).seeded_by(&[0, 1, 2]);
-    cluster.start(0);
-    cluster.advance(SECOND / 100);
-    let progress = cluster.progress(0);
-    assert!(progress.is_settled && !progress.has_state && !progress.is_joined, "{progress:?}");
+fn a_lone_node_founds_a_cluster_at_once_unless_other_machines_can_call() {
+    for (machines, time) in [(1, SECOND / 100), (3, FOUNDING)] {
+        let mut cluster =
+            Cluster::switched_off(machines, 2, 1).seeded_by(&Vec::from_iter(0..machines));
+        cluster.start(0);
+        cluster.advance(time);
+        let progress = cluster.progress(0);
+        assert!(progress.is_settled && !progress.has_state && !progress.is_joined, "{progress:?}");
+    }
+}
+
+/// The only seed restarts at random times, and new nodes start meanwhile.
+#[test]
+fn no_node_is_ready_without_the_state_while_a_member_has_it() {
+    with_seeds(12, |seed| {
+        let rng = &mut fastrand::Rng::with_seed(seed);
+        let mut cluster = Cluster::switched_off(4, 1, seed).seeded_by(&[0]);
+        [0, 1].into_iter().for_each(|at| cluster.start(at));
+        cluster.advance(10 * SECOND);
+        cluster.set_flag(1, "sale");
+        for _ in 0..8 {
+            let at = [0, 0, 2, 3][rng.usize(..4)];
+            if cluster.host(at).is_some() {
+                cluster.exit(at)
+            } else {
+                cluster.start(at)
+            }
+            for _ in 0..rng.usize(1..150) {
+                cluster.advance(SECOND / 10);
+                for at in (0..4).filter(|at| cluster.host(*at).is_some()) {
+                    let is_settled = cluster.progress(at).is_settled;
+                    assert!(!is_settled || cluster.has_flag(at, "sale"), "{at} is ready and empty");
+                }
+            }
+        }
+    });
 }
 
 #[test]
@@ -139,7 +169,7 @@ fn a_silent_seed_from_join_makes_no_ready_node_unready() {
     for is_told in [true, false] {
         let mut cluster = with_silent_seed().seeded_by(&[0]);
         cluster.start(0);
-        cluster.advance(SECOND);
+        cluster.advance(FOUNDING);
         if is_told {
             assert_eq!(cluster.answer(0), Some(false));
         } else {

@@ -139,6 +139,8 @@ fn read_while_nodes_start(seed: u64) {
     let mut cluster = Cluster::switched_off(2, 5, seed);
     cluster.network.delay = MS;
     cluster.nodes[3].place.is_preferred = seed.is_multiple_of(2);
+    // Nobody waits for calls, so some nodes are ready while others still start.
+    cluster.nodes.iter_mut().for_each(|node| node.spans_machines = false);
     let spread = [1, 30, 300][seed as usize % 3];
     let starts = Vec::from_iter((0..10).map(|_| cluster.rng.u32(..spread)));
     let mut written = Vec::<(usize, String)>::new();

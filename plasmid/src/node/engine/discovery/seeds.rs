@@ -187,9 +187,13 @@ impl Seeds {
         seeds.map(|at| (at, history.due_at(at, EAGER_RETRY))).chain(guesses)
     }
 
-    /// Returns a seed behind which there may be a node that this one does not know.
-    pub(super) fn pending(&self, history: &History) -> Option<SocketAddr> {
-        let seed = self.open(history).find(|at| history.outcome(*at) != Some(Outcome::Refused));
+    /// Returns a seed behind which there may be a node that this one does not know. A seed that
+    /// refuses connections may be restarting, so it counts unless this node `may_skip` such seeds,
+    /// or another seed leads to some node.
+    pub(super) fn pending(&self, history: &History, may_skip: bool) -> Option<SocketAddr> {
+        let may_skip = may_skip || self.open(history).count() < self.best.len();
+        let is_skipped = |at| may_skip && history.outcome(at) == Some(Outcome::Refused);
+        let seed = self.open(history).find(|at| !is_skipped(*at));
         seed.or_else(|| self.untried(history).next())
     }
 

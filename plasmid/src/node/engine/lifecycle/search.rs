@@ -13,6 +13,10 @@
 //!
 //! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
 //!
+//! A seed that refuses connections is not *tried*, unless this node or one that answers is a seed
+//! too. So only seeds found a cluster, with the nodes that have reached them. A seed may have just
+//! restarted. So if the cluster can span machines, its members first get [`CALL_TIME`] to call.
+//!
 //! A node that has ended its search is *settled*. A *seed* is a configured address of the cluster.
 //! A *round* is one exchange that syncs two nodes. *Siblings* are nodes on one machine.
 //!
@@ -37,7 +41,7 @@ use crate::node::engine::io::{Join, LinkId};
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::roster::{Roster, RosterEntry};
-use crate::node::engine::times::{EAGER_RETRY, GIVE_UP, MAX_BREAK, MAX_SEARCH};
+use crate::node::engine::times::{CALL_TIME, EAGER_RETRY, GIVE_UP, MAX_BREAK, MAX_SEARCH};
 use crate::node::status::Progress;
 
 /// The number of connections on which a node asks for a round when peers have settled.
@@ -49,6 +53,10 @@ pub(crate) struct Search {
     /// All of the progress that does not follow from the other fields.
     progress: Progress,
     started_at: Duration,
+    /// Whether the cluster can have members on other machines.
+    spans_machines: bool,
+    /// The last time at which the node waited for its seeds, and none had answered.
+    unanswered_at: Duration,
     /// Whether the node has tried every seed and local port once.
     has_tried_all: bool,
     /// The number of complete rounds on each connection since its peer is known to be settled.
@@ -61,11 +69,11 @@ pub(crate) struct Search {
 }
 
 impl Search {
-    pub(crate) fn new(host: &Host) -> Result<Self, Error> {
+    pub(crate) fn new(host: &Host, spans_machines: bool) -> Result<Self, Error> {
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         host.lock().write(|host| host.set_searching(true))?;
         let progress = Progress { has_state, ..Progress::default() };
-        Ok(Search { phase: Phase::Starting, progress, ..Search::default() })
+        Ok(Search { phase: Phase::Starting, progress, spans_machines, ..Search::default() })
     }
 
     pub(crate) const fn phase(&self) -> Phase {
@@ -226,7 +234,10 @@ impl Search {
         let mut has_tried_enough = true;
         if !phase.is_settled() {
             self.has_tried_all |= discovery.is_done(cx);
-            let pending = discovery.pending_seed();
+            let pending = discovery.pending_seed(cx);
+            if pending.is_some() && !discovery.has_answer_of_seed(cx) {
+                self.unanswered_at = cx.now;
+            }
             has_tried_enough = pending.is_none() || discovery.has_remote_seed();
             (phase, waits_for) = self.decide(discovery, pending, cx)?;
         }
@@ -299,8 +310,11 @@ impl Search {
         let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
         // The cluster's state is on its way while a ready member has a connection.
         let is_ready_peer = |it: &RosterEntry| it.card.phase == Phase::Ready && cx.is_linked(it);
+        // Nobody calls a visitor. It waits only with the members that it has found.
+        let is_called = self.spans_machines && (cx.card.is_some() || cx.has_met_peer);
+        let awaits_calls = is_called && cx.now < self.unanswered_at + CALL_TIME;
         let is_overdue = self.started_at + MAX_SEARCH <= cx.now
-            && (has_keys || discovery.has_answer_of_seed(cx))
+            && (has_keys || discovery.has_answer_of_seed(cx) && !awaits_calls)
             && sender.is_none()
             && !cx.roster.up().any(is_ready_peer);
         let is_open = |it: &&RosterEntry| {
@@ -327,6 +341,8 @@ impl Search {
             waits(Phase::Searched, "a sibling is still trying the local ports")
         } else if has_keys && sender.is_some_and(|id| !has_searched(id)) {
             waits(Phase::Searched, "the transfer of the state has broken off")
+        } else if awaits_calls {
+            waits(Phase::Searched, "the members of a running cluster may still call")
         } else {
             waits(settled, "")
         }
