@@ -47,6 +47,8 @@ const (
 	ErrTimedOut Code = C.PLASMID_TIMED_OUT
 	// ErrAddress means that a node cannot listen on an address, or cannot use a seed.
 	ErrAddress Code = C.PLASMID_ADDRESS
+	// ErrUnconfirmed means that a node is closed, but its last writes or messages may be lost.
+	ErrUnconfirmed Code = C.PLASMID_UNCONFIRMED
 )
 
 // Error returns the name of the code, such as "plasmid: unknown secret".

@@ -91,6 +91,9 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 // and can restart from its file. Any other node leaves the cluster, and its keys disappear. A write
 // that races with Close is handed over, or it fails with [ErrClosed] or [ErrLeft].
 //
+// Close returns [ErrUnconfirmed] if the shared writes or messages of a node may be lost, unless the
+// cluster ends with it.
+//
 // The host is closed even after an error. Further calls wait for the first one, and return nil.
 func (h *Host) Close() error {
 	defer runtime.KeepAlive(h)

@@ -660,6 +660,12 @@ plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
 #define PLASMID_ADDRESS 17
 
 /**
+ * The node is closed, but no member that stays is known to have its last shared writes or
+ * messages. The error text gives the reason.
+ */
+#define PLASMID_UNCONFIRMED 18
+
+/**
  * Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
  * static and NUL-terminated.
  */
@@ -2715,7 +2721,9 @@ plasmid_status plasmid_node_join(plasmid_node *node,
  * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
  * file. A node without a file leaves the cluster, and its keys disappear.
  *
- * Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
+ * Errors, after which the node is closed too:
+ * - `PLASMID_UNCONFIRMED`: its shared writes or messages may be lost, and the cluster may live on.
+ * - `PLASMID_STORE`: the file cannot be written.
  */
 PLASMID_API PLASMID_NODISCARD plasmid_status plasmid_node_close(plasmid_node *node);
 
@@ -2736,7 +2744,7 @@ PLASMID_API plasmid_status plasmid_node_begin_close(plasmid_node *node);
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the node still runs.
- * - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
+ * - The errors of `plasmid_node_close`.
  */
 PLASMID_API
 PLASMID_NODISCARD

@@ -111,6 +111,7 @@ enum { PLASMID_UNSEALED = 14 };
 enum { PLASMID_UNKNOWN_SECRET = 15 };
 enum { PLASMID_TIMED_OUT = 16 };
 enum { PLASMID_ADDRESS = 17 };
+enum { PLASMID_UNCONFIRMED = 18 };
 const char *plasmid_status_name(plasmid_status status);
 void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
 plasmid_status plasmid_host_error(const plasmid_host *host,

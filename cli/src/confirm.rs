@@ -40,9 +40,10 @@ pub(crate) fn confirm_step(visit: &Visit, writes: &Writes) -> Result<usize> {
 fn wait(visit: &Visit, writes: &Writes, quorum: Quorum, needed: plasmid::Quorum) -> Result<usize> {
     let mut progress = Progress::start(visit.timeout);
     let waiting = visit.host().begin_wait_stored_by(needed)?;
+    let needed_machines = waiting.answers().map(|it| it.machines + it.missing_machines)?;
     let mut first_at = None;
     let mut sent = visit.node.stats().bytes_out;
-    let answers = loop {
+    let mut answers = loop {
         let is_over = match waiting.wait_or_signal(Some(progress.step())) {
             Err(Error::Refused { .. }) => true,
             result => result?,
@@ -64,6 +65,8 @@ fn wait(visit: &Visit, writes: &Writes, quorum: Quorum, needed: plasmid::Quorum)
         }
         progress.show(&format!("Waiting for {}", count(answers.unanswered.len(), "member")));
     };
+    // If the other machines have come to count as failed meanwhile, this one may be cut off.
+    answers.missing_machines = needed_machines.saturating_sub(answers.machines);
     check_not_overruled(visit.host(), writes)?;
     conclude(answers, quorum)
 }

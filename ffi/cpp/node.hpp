@@ -87,7 +87,8 @@ class Node {
   /// writes. A node without a file leaves the cluster, and its keys disappear. The destructor also
   /// closes the node, but ignores errors.
   ///
-  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
+  /// Throws PLASMID_UNCONFIRMED if its shared writes or messages may be lost, and PLASMID_STORE if
+  /// the file cannot be written. The node is closed even then.
   void close() { check(plasmid_node_close(handle())); }
 
   /// Start close(), without blocking.
@@ -96,7 +97,7 @@ class Node {
   /// Wait for the end of begin_close(). Returns false if the node still runs after `timeout`. An
   /// event loop can call this with a timeout of zero whenever the host's News is signalled.
   ///
-  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
+  /// Throws the errors of close().
   bool wait_closed(std::chrono::milliseconds timeout) {
     const plasmid_status status = plasmid_node_wait_closed(handle(), detail::ms(timeout));
     if (status != PLASMID_TIMED_OUT) check(status);

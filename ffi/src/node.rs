@@ -196,7 +196,9 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
 /// A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
 /// file. A node without a file leaves the cluster, and its keys disappear.
 ///
-/// Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
+/// Errors, after which the node is closed too:
+/// - `PLASMID_UNCONFIRMED`: its shared writes or messages may be lost, and the cluster may live on.
+/// - `PLASMID_STORE`: the file cannot be written.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_close(node: *mut plasmid_node) -> plasmid_status {
@@ -219,7 +221,7 @@ pub unsafe extern "C" fn plasmid_node_begin_close(node: *mut plasmid_node) -> pl
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the node still runs.
-/// - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
+/// - The errors of `plasmid_node_close`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_wait_closed(

@@ -85,6 +85,10 @@ pub const PLASMID_TIMED_OUT: plasmid_status = 16;
 /// Nothing has changed.
 pub const PLASMID_ADDRESS: plasmid_status = 17;
 
+/// The node is closed, but no member that stays is known to have its last shared writes or
+/// messages. The error text gives the reason.
+pub const PLASMID_UNCONFIRMED: plasmid_status = 18;
+
 // Never reuse the number of a status code, even after the code is removed. 1012 is taken.
 
 /// Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
@@ -114,6 +118,7 @@ pub(crate) const fn name(status: plasmid_status) -> &'static CStr {
         PLASMID_UNKNOWN_SECRET => c"PLASMID_UNKNOWN_SECRET",
         PLASMID_TIMED_OUT => c"PLASMID_TIMED_OUT",
         PLASMID_ADDRESS => c"PLASMID_ADDRESS",
+        PLASMID_UNCONFIRMED => c"PLASMID_UNCONFIRMED",
         _ => c"unknown status",
     }
 }
@@ -189,6 +194,7 @@ const fn status_of_kind(kind: ErrorKind) -> plasmid_status {
         ErrorKind::InUse => PLASMID_IN_USE,
         ErrorKind::Address => PLASMID_ADDRESS,
         ErrorKind::TimedOut => PLASMID_TIMED_OUT,
+        ErrorKind::Unconfirmed => PLASMID_UNCONFIRMED,
         // `System`, `Internal`, and kinds that the library may add.
         _ => PLASMID_INTERNAL,
     }

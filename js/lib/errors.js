@@ -6,7 +6,7 @@ const { isNativeError } = require('node:util').types
  * @typedef {'MALFORMED' | 'FOREIGN' | 'UNSEALED' | 'UNKNOWN_SECRET' | 'LIMIT' | 'BUDGET' |
  *   'CONFLICT' | 'LEFT' | 'CLOSED' | 'UNKNOWN_PARTICIPANT' | 'OWN_PARTICIPANT' | 'STORE' |
  *   'IN_USE' | 'DAMAGED' | 'ADDRESS' | 'TIMED_OUT' | 'INVALID_SECRET' | 'SYSTEM' | 'PLATFORM' |
- *   'INTERNAL'} Reason
+ *   'UNCONFIRMED' | 'INTERNAL'} Reason
  */
 /** @typedef {`ERR_PLASMID_${Reason}`} ErrorCode */
 

@@ -52,6 +52,9 @@ pub enum Error {
     /// A wait timed out. The text describes the condition that was not met. In WebAssembly, every
     /// wait that would block fails with this error at once.
     TimedOut(String),
+    /// A node has closed, but no member that stays is known to have its last shared writes or
+    /// messages. The text gives the reason.
+    Unconfirmed(String),
     /// An option or an environment variable is invalid.
     Option(InvalidOption),
     /// So many peers have refused a write that too few are left to confirm it. The write stays on
@@ -256,9 +259,10 @@ impl fmt::Display for Error {
                  allow more (ulimit -u, or `insecure-fork-wanted` in HAProxy), or use a gossiper, \
                  which needs no thread",
             ),
-            Error::Address(text) | Error::TimedOut(text) | Error::Refused { text, .. } => {
-                f.write_str(text)
-            }
+            Error::Address(text)
+            | Error::TimedOut(text)
+            | Error::Unconfirmed(text)
+            | Error::Refused { text, .. } => f.write_str(text),
             Error::Option(error) => error.fmt(f),
         }
     }

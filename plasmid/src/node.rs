@@ -220,15 +220,15 @@ impl Node {
     /// them if there are fewer. Meanwhile, writes fail with [`Error::Closed`].
     ///
     /// If shared writes could be lost, it waits up to two seconds, or up to five minutes while a
-    /// large state delays them. It then logs a warning. Otherwise it waits at most a quarter of a
-    /// second.
+    /// large state delays them. Otherwise it waits at most a quarter of a second.
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.
     ///
     /// # Errors
     ///
-    /// [`Error::File`] if the file cannot be written. The node is closed anyway.
+    /// [`Error::Unconfirmed`] if its shared writes or messages may be lost, unless the cluster ends
+    /// with it. [`Error::File`] if the file cannot be written. The node is closed anyway.
     pub fn close(&self) -> Result<(), Error> {
         self.begin_close();
         self.wait_closed(Duration::MAX)
@@ -260,7 +260,7 @@ impl Node {
             let _ = thread.join();
         }
         // Close the host here too, because the node's thread leaves it open if that thread fails.
-        self.mailbox.take_file_error().map_or_else(|| self.host.close(), Err)
+        self.mailbox.take_close_error().map_or_else(|| self.host.close(), Err)
     }
 
     /// Leaves the cluster, and closes the node. Waits until three other hosts have learned of the
@@ -279,8 +279,10 @@ impl Node {
     pub fn leave(&self, timeout: Duration) -> Result<(), Error> {
         self.host.leave()?;
         self.mailbox.close(Some(timeout));
-        self.wait_closed(Duration::MAX)?;
-        self.mailbox.take_leave_error().map_or(Ok(()), Err)
+        match (self.wait_closed(Duration::MAX), self.mailbox.take_leave_error()) {
+            (Ok(()) | Err(Error::Unconfirmed(_)), Some(timed_out)) => Err(timed_out),
+            (closed, _) => closed,
+        }
     }
 
     /// Whether the node was inherited through a fork. If so, its threads do not exist in this

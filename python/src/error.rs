@@ -23,6 +23,7 @@ import_exception!(plasmid.errors, LimitError);
 import_exception!(plasmid.errors, OwnParticipantError);
 import_exception!(plasmid.errors, StoreError);
 import_exception!(plasmid.errors, TimedOutError);
+import_exception!(plasmid.errors, UnconfirmedError);
 import_exception!(plasmid.errors, UnknownParticipantError);
 import_exception!(plasmid.errors, UnknownSecretError);
 import_exception!(plasmid.errors, UnsealedError);
@@ -85,6 +86,7 @@ impl From<CallError> for PyErr {
             (ErrorKind::Damaged, _) => DamagedError::new_err(os_error(text)),
             (ErrorKind::Address, _) => AddressError::new_err(text),
             (ErrorKind::TimedOut, _) => TimedOutError::new_err(text),
+            (ErrorKind::Unconfirmed, _) => UnconfirmedError::new_err(text),
             (ErrorKind::System, _) => PyOSError::new_err(text),
             _ => InternalError::new_err(text),
         }

@@ -58,8 +58,10 @@ impl NodeLog {
 
     /// Closes the node when Python's logger may be gone. The last warnings go to stderr.
     pub(crate) fn close_without_python(&self) {
-        if let Err(error) = self.close_and_print() {
-            self.print(&error.to_string());
+        match self.close_and_print() {
+            // The node's last events have told of a loss.
+            Ok(()) | Err(plasmid::Error::Unconfirmed(_)) => {}
+            Err(error) => self.print(&error.to_string()),
         }
     }
 

@@ -27,6 +27,7 @@ STATUSES: dict[type[plasmid.Error], str] = {
     plasmid.ClosedError: "CLOSED",
     plasmid.TimedOutError: "TIMED_OUT",
     plasmid.AddressError: "ADDRESS",
+    plasmid.UnconfirmedError: "UNCONFIRMED",
     plasmid.InternalError: "INTERNAL",
 }
 

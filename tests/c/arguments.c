@@ -42,7 +42,8 @@ static void versions_and_names(void) {
   HAS_NUMBER(PLASMID_UNKNOWN_SECRET, 15);
   HAS_NUMBER(PLASMID_TIMED_OUT, 16);
   HAS_NUMBER(PLASMID_ADDRESS, 17);
-  CHECK(strcmp(plasmid_status_name(18), "unknown status") == 0);
+  HAS_NUMBER(PLASMID_UNCONFIRMED, 18);
+  CHECK(strcmp(plasmid_status_name(19), "unknown status") == 0);
   CHECK(strcmp(plasmid_status_name(-1), "unknown status") == 0);
   CHECK(strcmp(plasmid_status_name(INT32_MAX), "unknown status") == 0);
 }

@@ -46,6 +46,8 @@ pub enum ErrorKind {
     Address,
     /// A wait has timed out, or a call that does not wait needs a member that is ready.
     TimedOut,
+    /// A node has closed, and its last writes may be lost.
+    Unconfirmed,
     /// The operating system has no descriptors, threads or random numbers left.
     System,
     /// The library has a bug.
@@ -74,6 +76,7 @@ impl ErrorKind {
             ErrorKind::Damaged => "DAMAGED",
             ErrorKind::Address => "ADDRESS",
             ErrorKind::TimedOut => "TIMED_OUT",
+            ErrorKind::Unconfirmed => "UNCONFIRMED",
             ErrorKind::System => "SYSTEM",
             ErrorKind::Internal => "INTERNAL",
         }
@@ -100,6 +103,7 @@ impl Error {
             Error::Entropy | Error::Descriptors | Error::Threads => ErrorKind::System,
             Error::Address(_) => ErrorKind::Address,
             Error::TimedOut(_) => ErrorKind::TimedOut,
+            Error::Unconfirmed(_) => ErrorKind::Unconfirmed,
             Error::Refused { .. } => ErrorKind::Limit,
             Error::Option(_) => ErrorKind::InvalidArgument,
         }

@@ -187,8 +187,8 @@ impl Mailbox {
         self.wait(timeout, |_| false).end.is_some()
     }
 
-    /// Takes the error of closing the files.
-    pub(crate) fn take_file_error(&self) -> Option<Error> {
+    /// Takes the error of closing the files, or the one about lost writes.
+    pub(crate) fn take_close_error(&self) -> Option<Error> {
         self.state().errors.0.take()
     }
 

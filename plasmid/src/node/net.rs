@@ -397,7 +397,7 @@ pub(crate) fn run(driver: Driver) {
     }
 }
 
-/// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
+/// Logs the last warnings, and closes the host. Returns the errors of closing and of leaving.
 fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Option<Error>) {
     let notes = ending.warnings.into_iter().map(Warning::from).collect();
     for line in mailbox.publish(None, notes, wall_clock()) {
@@ -407,5 +407,5 @@ fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Opt
         }
         log::warn!(target: "plasmid", "{line}");
     }
-    (host.close().err(), ending.unconfirmed)
+    (host.close().err().or(ending.loss), ending.unconfirmed)
 }

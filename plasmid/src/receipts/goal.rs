@@ -46,7 +46,7 @@ pub(crate) struct Confirmations {
     pub(crate) missing_machines: usize,
     /// Whether the wait still needs an answer from another member on this machine.
     pub(crate) lacks_sibling: bool,
-    /// Whether the goal needs all members, and the host may not know them yet.
+    /// Whether the goal needs a member that is ready, and this one is not.
     pub(crate) is_searching: bool,
     pub(crate) objections: Vec<(Vec<u8>, Objection)>,
     /// Whether so many peers refuse the data, or cannot store it, that the goal cannot be met.
@@ -152,7 +152,9 @@ impl Goal {
             Peers::All => everybody(),
             Peers::Members(_) => everybody().max(1),
         };
-        count.is_searching = self.quorum.peers == Peers::All && host.is_searching();
+        // A node that is not ready can still hand its writes to the peers that it has found.
+        let needs_readiness = self.quorum.peers == Peers::All || !host.has_node();
+        count.is_searching = needs_readiness && host.is_searching();
         if self.wants_store && self.quorum.peers == Peers::Some {
             // Wait for one member on this machine. It puts the write into shared memory, so the
             // next read of any node here has it.

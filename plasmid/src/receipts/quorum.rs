@@ -39,8 +39,8 @@ impl Quorum {
         Quorum { peers: Peers::Count(usize::try_from(count).unwrap_or(usize::MAX)), ..self }
     }
 
-    /// Needs all live members. A node or a gossiper first waits until it is ready. After that, the
-    /// wait returns at once if the host is alone.
+    /// Needs all live members. A node first waits until it is ready, as a gossiper does in every
+    /// wait. After that, the wait returns at once if the host is alone.
     pub fn all_peers(self) -> Self {
         Quorum { peers: Peers::All, ..self }
     }

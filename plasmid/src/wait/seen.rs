@@ -200,6 +200,8 @@ pub struct WaitSeen {
 pub struct Answers {
     /// The number of peers that have confirmed.
     pub confirmed: usize,
+    /// The number of other machines on which a peer has confirmed, if the wait asks for any.
+    pub machines: usize,
     /// The number of further machines on which a peer must confirm.
     pub missing_machines: usize,
     /// A sentence about each peer that has refused a write, or cannot store it.
@@ -289,6 +291,7 @@ impl WaitSeen {
             let unanswered = self.goal().unanswered(host, receipts).into_iter().map(Vec::from);
             Answers {
                 confirmed: count.holders,
+                machines: count.machines.len(),
                 missing_machines: count.missing_machines,
                 objections: objections.collect(),
                 is_refused: count.is_refused(),

@@ -66,6 +66,7 @@ from .errors import LimitError as LimitError
 from .errors import OwnParticipantError as OwnParticipantError
 from .errors import StoreError as StoreError
 from .errors import TimedOutError as TimedOutError
+from .errors import UnconfirmedError as UnconfirmedError
 from .errors import UnknownParticipantError as UnknownParticipantError
 from .errors import UnknownSecretError as UnknownSecretError
 from .errors import UnsealedError as UnsealedError

@@ -189,6 +189,12 @@ class TimedOutError(Error, TimeoutError):
     code = 16
 
 
+class UnconfirmedError(Error):
+    """The node is closed, but its last shared writes or messages may be lost."""
+
+    code = 18
+
+
 class InternalError(Error):
     """A bug in plasmid. Every further call on the same object raises this too."""
 

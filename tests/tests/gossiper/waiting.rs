@@ -127,6 +127,21 @@ fn members_that_have_evicted_the_writer_confirm_only_its_next_generation() {
 }
 
 #[test]
+fn a_gossiper_confirms_nothing_before_it_is_ready() {
+    let net = &mut Network::new(1);
+    for at in 0..2 {
+        let process = plasmid_tests::datagrams::process(at, net.now_ms);
+        let mut host =
+            plasmid_core::Host::new(&name(at), process, Config::default()).expect("a host");
+        host.tick(Duration::from_millis(net.now_ms));
+        net.add(Program(Gossiper::new(&Host::from(host), options(at)).expect("valid options")));
+    }
+    net.run(500);
+    assert_eq!(write_and_wait(net, 1, Quorum::default()), Some(1));
+    assert!(net.processes[0].0.is_ready());
+}
+
+#[test]
 fn a_new_gossiper_does_not_know_all_members() {
     let host = Host::new("script", Config::default()).expect("a host");
     let _gossiper = Gossiper::new(&host, options(1)).expect("valid options");

@@ -114,6 +114,8 @@ pub(crate) struct Stored {
 pub(crate) struct Ending {
     /// The node's last warnings, about writes that may be lost.
     pub(crate) warnings: Vec<String>,
+    /// Set if writes of this node may be lost, although its cluster may live on.
+    pub(crate) loss: Option<Error>,
     /// Set if the time was over before enough peers had confirmed.
     pub(crate) unconfirmed: Option<Error>,
 }

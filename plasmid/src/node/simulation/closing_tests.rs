@@ -194,6 +194,38 @@ fn a_writer_waits_while_a_large_state_arrives() {
 }
 
 #[test]
+fn closing_fails_only_for_a_writer_whose_cluster_may_live_on() {
+    let fails = |cluster: &mut Cluster, at: usize| {
+        cluster.close_node(at);
+        cluster.nodes[at].ending.as_ref().expect("an ending").0.loss.is_some()
+    };
+    let mut cluster = beside_frozen_member(60 * SECOND);
+    assert!(fails(&mut cluster, WRITER), "it has reached no ready member");
+
+    let mut cluster = machine(&[MEMBER, READER, WRITER]);
+    cluster.pause(MEMBER, 60 * SECOND);
+    cluster.set_flag(WRITER, "flag");
+    assert!(!fails(&mut cluster, WRITER), "the reader has its write");
+    assert!(!fails(&mut cluster, READER), "it has written nothing");
+
+    for is_frozen in [false, true] {
+        let mut cluster = machine(&[MEMBER, WRITER]);
+        if is_frozen {
+            cluster.pause(MEMBER, 60 * SECOND)
+        } else {
+            cluster.exit(MEMBER)
+        }
+        cluster.set_flag(WRITER, "flag");
+        assert_eq!(fails(&mut cluster, WRITER), is_frozen);
+    }
+
+    let mut cluster = Cluster::switched_off(2, 1, 1).seeded_by(&[0]);
+    cluster.start(1);
+    cluster.set_flag(1, "flag");
+    assert!(fails(&mut cluster, 1), "its seed may be restarting");
+}
+
+#[test]
 fn a_lone_writer_warns_unless_its_disk_has_the_write() {
     for (has_dir, is_full) in [(false, false), (true, false), (true, true)] {
         let mut cluster = machine(&[MEMBER]);

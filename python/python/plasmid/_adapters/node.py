@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Generic, TypeVar
 
 from .._native import Node
-from ..errors import TimedOutError
+from ..errors import TimedOutError, UnconfirmedError
 from . import uvicorn
 
 _View = TypeVar("_View")
@@ -135,4 +135,6 @@ def _check_contact(node: Node[bytes]) -> None:
 
 def _close(by_process: dict[int, _Running[Any]]) -> None:
     if running := by_process.pop(os.getpid(), None):
-        running.node.close()
+        # Frameworks close their adapters while they shut down. The node has logged the loss.
+        with contextlib.suppress(UnconfirmedError):
+            running.node.close()

@@ -135,7 +135,7 @@ impl Outlook {
         !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
     }
 
-    /// Builds the final warnings.
+    /// Builds the final warnings and errors.
     pub(super) fn ending(
         &self,
         seen: &WaitSeen,
@@ -143,10 +143,16 @@ impl Outlook {
         cx: &Context,
     ) -> Result<Ending, Error> {
         let losses = self.losses(view, cx)?;
-        let warnings = losses.iter().map(|loss| format!("the node closes, but {loss}")).collect();
+        let warnings = Vec::from_iter(losses.iter().map(|it| format!("the node closes, but {it}")));
+        let has_missed_cluster =
+            !cx.phase.is_settled() && view.discovery.pending_seed(cx).is_some();
+        let may_live_on = self.survivor.is_some() || has_missed_cluster;
+        let has_written = cx.host.read(|it| it.unexpired_write_count() > 0 || it.has_messages())?;
+        let is_loss = !warnings.is_empty() && may_live_on && has_written;
+        let loss = is_loss.then(|| Error::Unconfirmed(warnings.join("; ")));
         let unconfirmed =
             if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
-        Ok(Ending { warnings, unconfirmed })
+        Ok(Ending { warnings, loss, unconfirmed })
     }
 
     /// Describes what may be lost if the node ends now.
