@@ -1142,7 +1142,7 @@ PLASMID_API void plasmid_values_free(plasmid_values *values);
 
 /**
  * Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
- * later change to the key cancels the expiry. Only this host's clock is used.
+ * later change to the key cancels the expiry. It ends on time at every reader.
  *
  * `version` and errors: as for `plasmid_host_set`.
  */

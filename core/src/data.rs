@@ -16,7 +16,7 @@ use crate::maps::change::OwnChange;
 use crate::maps::copy::Replica;
 use crate::maps::own::{OwnSink, OwnWriter};
 use crate::records::queue::UnsavedQueue;
-use crate::records::record::{Record, put_copy, put_spans};
+use crate::records::record::{Record, put_copy, put_stored};
 use crate::round::flow::Flow;
 use crate::seal::Secret;
 use crate::shared::key::SharedKey;
@@ -174,7 +174,7 @@ impl SharedSink for Sinks {
             queue.push(|out| {
                 put_copy(out, Held::Key(*new));
                 // If needed, record that the old value was replaced.
-                put_spans(out, map.stored_succession(short, new));
+                put_stored(out, map.stored_succession(short, new));
             });
         }
     }

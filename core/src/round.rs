@@ -24,6 +24,7 @@ pub(crate) mod describe;
 pub(crate) mod flow;
 pub(crate) mod grant;
 pub(crate) mod lack;
+mod lifetimes;
 pub(crate) mod packing;
 pub(crate) mod pinning;
 mod policy;

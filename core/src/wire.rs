@@ -25,6 +25,7 @@ pub(crate) mod ages;
 pub(crate) mod bounds;
 pub(crate) mod call;
 pub(crate) mod checksum;
+pub(crate) mod deadlines;
 pub(crate) mod delta;
 pub(crate) mod digest;
 pub(crate) mod doubts;

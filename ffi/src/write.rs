@@ -48,7 +48,7 @@ pub unsafe extern "C" fn plasmid_host_set(
 }
 
 /// Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
-/// later change to the key cancels the expiry. Only this host's clock is used.
+/// later change to the key cancels the expiry. It ends on time at every reader.
 ///
 /// `version` and errors: as for `plasmid_host_set`.
 #[must_use]

@@ -23,8 +23,7 @@ impl Host {
     /// and increase by 1, even if the key already has this value.
     ///
     /// With `ttl_ms`, the key expires after that many milliseconds. Any later change of the key
-    /// cancels the TTL. Only this host expires the key: if it crashes, its peers keep the key until
-    /// they evict the host.
+    /// cancels the TTL. The key ends on time at every reader, even if this host has crashed.
     ///
     /// A host with a file returns when the change is on the disk. Only then do readers and peers
     /// see it. A relaxed host does not wait, and the change is visible immediately.

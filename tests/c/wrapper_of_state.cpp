@@ -168,7 +168,7 @@ void leaving_and_rejoining() {
   run_round(c, b);
   CHECK(b.presence("a") == Presence::present && b.presence("nobody") == std::nullopt);
   CHECK(b.generation_of("a") == a.generation() && b.generation_of("nobody") == std::nullopt);
-  CHECK(b.last_heard("a") == std::nullopt && b.staleness("a") == std::nullopt);
+  CHECK(b.last_heard("nobody") == std::nullopt && b.staleness("nobody") == std::nullopt);
   run_round(a, b);
   run_round(a, b);
   CHECK(a.acked_version("b") == 1 && a.acked_version("nobody") == std::nullopt);

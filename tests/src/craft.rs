@@ -78,6 +78,8 @@ pub mod tag {
     pub const SKIPPED: u64 = 66;
     /// For how long the sender has been receiving a backlog.
     pub const BEHIND: u64 = 68;
+    /// How long the values with a TTL in the delta have left to live.
+    pub const DEADLINES: u64 = 70;
 }
 
 /// The version that stands for an eviction.

@@ -4,6 +4,7 @@ mod cards;
 mod expired;
 mod feed;
 mod flow;
+mod lifetimes;
 mod messages;
 mod node_time;
 mod rename;

@@ -23,6 +23,7 @@ LASTING, UNHEARD, SWEPT, CALL, AGES, PART, STAGE, FAILED = 48, 50, 52, 54, 56, 5
 CHANNELS = 64
 SKIPPED = 66
 BEHIND = 68
+DEADLINES = 70
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -960,6 +961,14 @@ def decode_part(reader, _message):
     return {"first": hex64(first), "end": hex64(end)}
 
 
+def decode_deadlines(reader, _message):
+    lines = []
+    while reader.rest:
+        short, version = hex64(reader.u64()), reader.version()
+        lines.append({"short": short, "version": version, "left_ms": reader.varint()})
+    return lines
+
+
 def decode_ages(reader, _message):
     uptime, acquaintance, lines = reader.varint(), reader.varint(), []
     while reader.rest:
@@ -999,6 +1008,7 @@ LENIENT = {
     CHANNELS: lambda _reader, _message: {},
     SKIPPED: lambda _reader, _message: {},
     BEHIND: lambda reader, _: {"lag_ms": reader.varint()},
+    DEADLINES: decode_deadlines,
 }
 
 

@@ -190,15 +190,11 @@ impl<'a> PageBuilder<'a, '_> {
             }
             None => {
                 self.event(copy, report);
+                self.expired(short, copy, report);
                 (report, report.after)
             }
         };
-        let start = match self.read.get(&short) {
-            Some(&(read_in, version)) if read_in == generation && !report.is_whole => {
-                start.max(version)
-            }
-            _ => start,
-        };
+        let start = start.max(self.read_up_to(short, copy, report));
         let mut at = start;
         for entry in copy.log.after(start) {
             // Add at least one entry even if the event has filled the page, to guarantee progress.
@@ -221,6 +217,29 @@ impl<'a> PageBuilder<'a, '_> {
             self.pass.ahead[1] = self.lists.add(self.pass.ahead[1], short, (generation, at));
         }
         None
+    }
+
+    /// The version up to which the reader has the entries of a copy.
+    fn read_up_to(&self, short: ShortId, copy: &Replica, report: Report<'a>) -> u64 {
+        match self.read.get(&short) {
+            Some(&(read_in, version)) if read_in == copy.generation && !report.is_whole => {
+                report.after.max(version)
+            }
+            _ => report.after,
+        }
+    }
+
+    /// Adds a `Delete` for each value that the reader has, and that has expired since the cursor.
+    fn expired(&mut self, short: ShortId, copy: &'a Replica, report: Report<'a>) {
+        if let Some(expiry) = &copy.extras.expiry
+            && let PassStart::Position(position) = self.pass.from
+        {
+            let read = self.read_up_to(short, copy, report);
+            let versions = expiry.ended_since(position).filter(|version| *version <= read);
+            for entry in versions.filter_map(|version| copy.log.at(version)) {
+                self.entry(copy, &entry, report.is_whole);
+            }
+        }
     }
 
     /// Adds the change of one shared key. Returns where to resume if the page is already full.
@@ -264,10 +283,19 @@ impl<'a> PageBuilder<'a, '_> {
     }
 
     /// Adds those changes of `entry` that no newer entry has replaced. With `is_whole`, deletes are
-    /// omitted.
+    /// omitted. An expired value counts as a delete.
     fn entry(&mut self, copy: &'a Replica, entry: &Entry<'a>, is_whole: bool) {
         let origin = Origin { version: entry.version, ..origin(copy) };
-        for op in entry.ops() {
+        let ended_at = copy.extras.expiry.as_ref().and_then(|it| it.ended_at(entry.version));
+        if let PassStart::Position(position) = self.pass.from
+            && ended_at.is_some_and(|at| at <= position)
+        {
+            return;
+        }
+        for mut op in entry.ops() {
+            if ended_at.is_some() {
+                op.value = None;
+            }
             let is_newest = || copy.log.is_current(entry, op.key, &self.state.copies.hasher);
             let is_reported = (op.value.is_some() || !is_whole) && !is_reserved(op.key);
             if is_reported && self.has_prefix(op.key) && is_newest() {

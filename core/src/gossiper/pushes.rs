@@ -17,9 +17,10 @@ use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::partners;
 use crate::maps::log::scan::Quota;
+use crate::round::put::Labels;
 use crate::stream::changes::{SentCopies, put_outbox, put_own};
 use crate::stream::cursor::Mark;
-use crate::wire::ages::{AgeLine, Ages};
+use crate::wire::ages::Ages;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
 use crate::wire::short::ShortId;
@@ -119,28 +120,29 @@ impl Pushes {
         let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let start = out.len();
         let last = out.len() + out.remaining() - RESERVED_LEN;
-        let free = |out: &Vec<u8>, ages: &[AgeLine]| {
-            let used = out.len() + ages.iter().map(AgeLine::len).sum::<usize>();
+        let free = |out: &Vec<u8>, labels: &Labels| {
+            let used = out.len() + labels.len();
             Quota { bytes: last.saturating_sub(used), entries: usize::MAX }
         };
-        let mut ages = Vec::new();
+        let mut labels = Labels::default();
         from.own = from.own.max((end.own.0, 0));
         // Writing advances `from`. If some changes do not fit, `from` does not reach `end`.
         out.delta(usize::MAX, 1, |out, _| {
-            let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]), 0);
-            let free = free(out, &ages);
+            let for_own = free(out, &labels);
+            let _ = put_own(out, &mut labels, view, &mut from.own, None, for_own, 0);
+            let free = free(out, &labels);
             let len = out.len();
-            let ages_len = ages.len();
+            let own_labels = labels.clone();
             let mut first = from.outbox;
             let progress = (&mut from.outbox, &mut SentCopies::default());
-            let _ = put_outbox(out, &mut ages, view, outbox, progress, free, |_| true);
+            let _ = put_outbox(out, &mut labels, view, outbox, progress, free, |_| true);
             if from != end {
                 // The receivers start a round anyway, and have most of these shared keys already.
                 out.truncate(len);
-                ages.truncate(ages_len);
+                labels = own_labels;
                 let is_map = |item: &Item| view.copies.at(item.short).is_some();
                 let progress = (&mut first, &mut SentCopies::default());
-                let _ = put_outbox(out, &mut ages, view, outbox, progress, free, is_map);
+                let _ = put_outbox(out, &mut labels, view, outbox, progress, free, is_map);
             }
         });
         let has_more = from != end || loaded_from.is_some();
@@ -156,7 +158,8 @@ impl Pushes {
         if out.len() == start {
             return None;
         }
-        Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
+        let Labels { ages, deadlines } = labels;
+        Extensions { ages: Ages::of(ages), deadlines, ..Extensions::default() }.put(&mut out);
         data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
         let len = if has_more { pace.budget } else { out.len() } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);

@@ -110,6 +110,11 @@ impl Env {
         }
     }
 
+    /// The monotonic time now, or `None` before the first tick of this process.
+    pub(crate) fn running_ms(&self) -> Option<u64> {
+        if self.is_untimed() { None } else { self.current_clock().map(|clock| clock.now_ms) }
+    }
+
     /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
     /// allows. Generations come from the system's clock, even if the program keeps another time.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {

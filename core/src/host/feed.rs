@@ -39,8 +39,16 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
+        self.report_expired();
         let shared_ms = self.data.expire_between_ticks();
         self.feed.read(&mut self.data.state, shared_ms, cursor, limit, filter)
+    }
+
+    /// Adds the ends of other participants' values to the feed. They are not gossiped.
+    pub(super) fn report_expired(&mut self) {
+        let before = self.change_count();
+        self.data.state.copies_mut().report_expired();
+        self.learned += self.change_count() - before;
     }
 
     /// A number that grows with every change that [`changes`](Host::changes) reports. While it

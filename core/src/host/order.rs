@@ -65,6 +65,7 @@ impl Host {
         self.data.writer().start_deadlines(before, clock);
         self.data.state.view.env.untimed_above = None;
         self.data.writer().delete_expired(now_ms);
+        self.report_expired();
         self.pass_on();
 
         // Broadcasts and totals come next, because they must first see all events of the maps.

@@ -39,10 +39,11 @@ impl Host {
     }
 
     /// Sets a key with a time to live. The host deletes the key at the first [`tick`](Host::tick)
-    /// after `ttl` has elapsed. Any later change of the key cancels the expiry.
+    /// after `ttl` has elapsed. Other hosts stop showing it then, even if this one is dead. Any
+    /// later change of the key cancels the expiry.
     ///
-    /// Only this host needs a clock. If this process has not called `tick` yet, whether the host is
-    /// new or restored, the TTL starts at the first call.
+    /// The clocks of the hosts need not agree. If this process has not called `tick` yet, whether
+    /// the host is new or restored, the TTL starts at the first call.
     ///
     /// ```
     /// # use core::time::Duration;

@@ -31,6 +31,7 @@ use crate::state::view::View;
 use crate::visitors;
 use crate::warnings::warning::Warning;
 use crate::wire::call::{CallSection, StartStage};
+use crate::wire::deadlines::Deadline;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerPage, Span};
@@ -81,6 +82,7 @@ impl Host {
             permanent_keys: state.shared_map.remembered().permanent,
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, cx.seed),
+            deadlines: Extensions::deadlines(message).unwrap_or_default(),
         }
     }
 
@@ -88,7 +90,7 @@ impl Host {
     #[inline]
     pub(super) fn apply_and_tell(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let Data { state, sinks } = &mut self.data;
-        let Applied { cx, source, .. } = applied;
+        let Applied { cx, source, deadlines, .. } = applied;
         // The ages of the broadcasts among the updates, and which ones the sender has omitted.
         let report = self.messages.age_report(state, updates, cx.seed);
         // The copy's (generation, version) before the updates. It is needed only if they are
@@ -110,6 +112,9 @@ impl Host {
 
         self.reconciler.apply(state, updates, cx);
 
+        if !deadlines.is_empty() && !updates.is_shared {
+            add_deadlines(state, updates, deadlines);
+        }
         if let Some(source) = *source
             && let Some((short, reached)) = before
         {
@@ -155,6 +160,20 @@ impl Host {
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
         self.reported_keys = self.reported_keys.max(reported_keys);
         standing
+    }
+}
+
+/// Sets the deadlines of the values that `updates` have brought. `lines` are those of the message.
+fn add_deadlines(state: &mut State, updates: &ParticipantDelta<'_>, lines: &[Deadline]) {
+    let short = updates.short(state.env.cluster);
+    let last = updates.fragment.map_or(updates.to, |fragment| fragment.version);
+    let up_to = |version| lines.partition_point(|it| (it.short, it.version) <= (short, version));
+    let lines = &lines[up_to(updates.from)..up_to(last)];
+    if !lines.is_empty()
+        && state.copies.other(short).is_some_and(|copy| copy.generation == updates.generation)
+        && let Some(now_ms) = state.env.running_ms()
+    {
+        state.copies_mut().add_deadlines(short, lines, now_ms);
     }
 }
 

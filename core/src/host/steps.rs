@@ -9,6 +9,7 @@ use crate::round::Plan;
 use crate::round::context::Context;
 use crate::round::lack::Lack;
 use crate::state::pins::Pin;
+use crate::wire::deadlines::Deadline;
 use crate::wire::ledger::LedgerObjection;
 use crate::wire::push::Features;
 use crate::wire::rates::Rates;
@@ -25,7 +26,7 @@ pub struct Opening {
 }
 
 /// The result of applying a message.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Applied {
     pub(crate) cx: Context,
     /// Where the changes came from. Set only if the host forwards them to other peers.
@@ -35,6 +36,8 @@ pub struct Applied {
     /// The write rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
     pub(crate) facts: Facts,
+    /// The lines of the section `deadlines`, sorted.
+    pub(crate) deadlines: Vec<Deadline>,
 }
 
 /// The answer to a message.

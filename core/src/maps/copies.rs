@@ -29,6 +29,7 @@ use crate::maps::senders::{MessageSender, Senders};
 use crate::maps::table::Table;
 use crate::wire::ages::OmittedMessages;
 use crate::wire::bounds::EVICTED;
+use crate::wire::deadlines::Deadline;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::reserved::{changes_message_key, stamp_of};
 use crate::wire::short::ShortId;
@@ -43,6 +44,8 @@ pub(crate) struct Copies {
     /// The deadlines of the host's own values.
     pub(crate) expiry: Arc<Expiry>,
     others: Table,
+    /// No value of another participant expires before this time.
+    next_deadline: u64,
     /// The former copies of recently evicted participants, each with the end of its grace period.
     former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
     /// The other participants that left or were evicted, sorted by generation.
@@ -68,6 +71,7 @@ impl Copies {
             own_short,
             expiry: Arc::default(),
             others: Table::default(),
+            next_deadline: u64::MAX,
             former: Arc::default(),
             departed: Arc::default(),
             forgotten: 0,
@@ -186,19 +190,22 @@ impl Copies {
     pub(crate) fn participant<'a>(&'a self, env: &'a Env, copy: &'a Replica) -> Participant<'a> {
         let is_own = core::ptr::eq(copy, &self.own);
         let copy = self.shown(env, copy);
-        let deadlines = if is_own { self.deadlines(env) } else { None };
+        let deadlines = match &copy.extras.expiry {
+            Some(expiry) => Some(Deadlines { expiry: &expiry.deadlines, env }),
+            None if is_own => self.deadlines(env),
+            None => None,
+        };
         Participant { copy, hasher: &self.hasher, now_ms: env.now_ms(), is_own, deadlines }
     }
 
     /// The deadlines that readers of the host's own values must check. `None` if there are none,
     /// or if only ticks advance the time.
     pub(crate) fn deadlines<'a>(&'a self, env: &'a Env) -> Option<Deadlines<'a>> {
-        let source = env.time_source()?;
         // Without a clock, the deadlines are still durations.
-        if self.expiry.is_empty() || env.clock.is_none() {
+        if self.expiry.is_empty() || env.clock.is_none() || env.time_source().is_none() {
             return None;
         }
-        Some(Deadlines { expiry: &self.expiry, ticked: &env.clock, source })
+        Some(Deadlines { expiry: &self.expiry, env })
     }
 }
 
@@ -395,6 +402,57 @@ impl CopiesMut<'_> {
             self.drop_messages(short, versions.get(versions.len() / 2).copied().unwrap_or(0));
         }
         !senders.is_empty()
+    }
+}
+
+// The values of other participants that have a TTL.
+impl CopiesMut<'_> {
+    /// Sets the deadlines of values in the copy `short`. The `lines` count from the time `now_ms`.
+    pub(crate) fn add_deadlines(&mut self, short: ShortId, lines: &[Deadline], now_ms: u64) {
+        let mut next = self.next_deadline;
+        self.change_quietly(short, |Replica { log, extras, .. }, hasher| {
+            extras.change(|extras| {
+                let expiry = extras.expiry.get_or_insert_default();
+                for line in lines {
+                    expiry.add(line.version, now_ms.saturating_add(line.left_ms), log, hasher);
+                }
+                next = next.min(expiry.next_deadline().unwrap_or(u64::MAX));
+            });
+        });
+        self.copies.next_deadline = next;
+    }
+
+    /// Reports in the change feed the values that have expired.
+    #[inline]
+    pub(crate) fn report_expired(&mut self) {
+        if self.next_deadline < u64::MAX
+            && let Some(now_ms) = self.env().running_ms()
+            && self.next_deadline <= now_ms
+        {
+            self.report_expired_at(now_ms);
+        }
+    }
+
+    fn report_expired_at(&mut self, now_ms: u64) {
+        let is_due = |copy: &Replica| copy.next_deadline().is_some_and(|at| at <= now_ms);
+        let due = self.others().filter(|(_, copy)| is_due(copy));
+        for short in Vec::from_iter(due.map(|(short, _)| short)) {
+            self.change(short, |copy, _, _| copy.report_expired(now_ms, copy.changed_at));
+        }
+        let former = self.former.iter().filter(|(_, (_, copy))| is_due(copy));
+        for short in Vec::from_iter(former.map(|(short, _)| *short)) {
+            if let Some(position) = self.change(short, |copy, _, _| copy.changed_at)
+                && let Some((_, former)) = Arc::make_mut(&mut self.copies.former).get_mut(&short)
+            {
+                self.ground.usage.cost -= former.cost();
+                former.report_expired(now_ms, position);
+                self.ground.usage.cost += former.cost();
+            }
+        }
+        let former = self.former.values().map(|(_, former)| former);
+        let all = self.others().map(|(_, copy)| copy).chain(former);
+        let first = all.filter_map(Replica::next_deadline).min();
+        self.copies.next_deadline = first.unwrap_or(u64::MAX);
     }
 }
 
@@ -694,6 +752,7 @@ fn continues(copy: &Replica, former: &Replica, hasher: &KeyHasher) -> bool {
     };
     copy.status == Status::Present
         && copy.max_version >= last
+        && former.extras.expiry.as_ref().is_none_or(|it| it.ended_since(0).next().is_none())
         && former.log.newest().iter().all(|update| has(copy, update))
         && copy.log.newest().iter().all(|update| update.version > last || has(former, update))
 }

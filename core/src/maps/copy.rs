@@ -6,6 +6,7 @@ use crate::ground::journal::CopyState;
 use crate::ground::membership::{MemberState, Status};
 use crate::ground::memory::{COPY_COST, COPY_LEN, Cost, Size};
 use crate::maps::evidence::Evidence;
+use crate::maps::expiry::CopyExpiry;
 use crate::maps::extras::LazyExtras;
 use crate::maps::id::Id;
 use crate::maps::log::Log;
@@ -130,6 +131,27 @@ impl Replica {
         *self = Replica { changed_at: self.changed_at, ..Replica::new(&self.id, generation) };
     }
 
+    /// Appends an entry to the copy of another participant.
+    #[inline(always)]
+    pub(crate) fn append(&mut self, entry: &Entry<'_>, settings: CopySettings<'_>) {
+        if let Some(expiry) = self.extras.expiry_mut() {
+            expiry.replace(entry, &self.log, settings.hasher);
+        }
+        self.log.append(entry, settings.config.state.history, settings.hasher);
+    }
+
+    /// The earliest deadline of a value that the change feed has not reported as expired.
+    pub(super) fn next_deadline(&self) -> Option<u64> {
+        self.extras.expiry.as_ref()?.next_deadline()
+    }
+
+    /// Notes that the values which have expired by now end at this `position` of the journal.
+    pub(super) fn report_expired(&mut self, now_ms: u64, position: u64) {
+        if let Some(expiry) = self.extras.expiry_mut() {
+            expiry.report(now_ms, position);
+        }
+    }
+
     /// Sets `max_version`, and drops a partly received update that this makes obsolete.
     pub(crate) fn advance_to(&mut self, version: u64) {
         self.max_version = version;
@@ -192,12 +214,16 @@ impl Replica {
         if up_to > self.extras.forgotten_deletes {
             self.extras.change(|extras| extras.forgotten_deletes = up_to);
         }
+        if let Some(expiry) = self.extras.expiry_mut() {
+            expiry.prune(&self.log);
+        }
     }
 
     /// The size of the copy.
     pub(crate) fn cost(&self) -> Cost {
         let stored = COPY_LEN + self.id.len() + self.log.len();
-        Cost { memory: COPY_COST + self.id.len() + self.log.memory(), stored }
+        let deadlines = self.extras.expiry.as_ref().map_or(0, CopyExpiry::memory);
+        Cost { memory: COPY_COST + self.id.len() + self.log.memory() + deadlines, stored }
     }
 
     /// Checks that appending `entry` stays within the limits. `state_free` is the unused part of

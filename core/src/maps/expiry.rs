@@ -1,37 +1,46 @@
-//! The deadlines of the host's own values. A *tick* is a call that tells the host the time.
+//! The deadlines of the values with a TTL in a participant's map.
+//!
+//! The owner deletes an expired value at its next *tick*, the call that tells a host the time. It
+//! may be frozen or dead by then, so each other host hides the value by its own clock.
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::ground::clock::{Clock, TimeSource};
+use crate::ground::env::Env;
+use crate::maps::log::Log;
+use crate::maps::log::index::KeyHasher;
 use crate::wire::bounds::MAX_GENERATION;
+use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reader::Reader;
+use crate::wire::reserved::is_reserved;
 use crate::wire::varint;
 
 /// The approximate size of a deadline in memory, in bytes.
 const DEADLINE_BYTES: usize = 64;
 
-/// The times at which the host's own values expire, by the host's clock. Before the first tick, the
-/// stored numbers are TTLs instead of absolute times.
+/// The deadline of a value whose end the change feed has reported.
+const REPORTED: u64 = 0;
+
+/// The times at which the values of one map expire, by the host's clock. Before the first tick, the
+/// numbers of the host's own map are TTLs instead.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Expiry {
     by_version: BTreeMap<u64, u64>,
     by_deadline: BTreeSet<(u64, u64)>,
 }
 
-/// The deadlines of a host's own values, with the current time. The host hides an expired value
-/// until its next tick deletes it.
+/// The deadlines of one map, with the clock by which readers judge them.
 #[derive(Clone, Copy)]
 pub(crate) struct Deadlines<'a> {
     pub(crate) expiry: &'a Expiry,
-    pub(crate) ticked: &'a Option<Clock>,
-    pub(crate) source: &'a TimeSource,
+    pub(crate) env: &'a Env,
 }
 
 impl Deadlines<'_> {
     fn now_ms(&self) -> u64 {
-        Clock::advance(*self.ticked, self.source.wall_ms()).now_ms
+        self.env.current_clock().map_or(0, |clock| clock.now_ms)
     }
 
     /// Whether the value with `version` has expired. Only a value with a TTL needs the time.
@@ -49,6 +58,7 @@ impl Expiry {
     /// Sets the deadline of the update with the given version.
     pub(crate) fn insert(&mut self, version: u64, deadline: u64) {
         self.cancel(version);
+        let deadline = deadline.min(MAX_GENERATION);
         self.by_version.insert(version, deadline);
         self.by_deadline.insert((deadline, version));
     }
@@ -78,6 +88,28 @@ impl Expiry {
         self.by_version.contains_key(&version)
     }
 
+    pub(crate) fn get(&self, version: u64) -> Option<u64> {
+        self.by_version.get(&version).copied()
+    }
+
+    pub(crate) fn has_any_above(&self, version: u64) -> bool {
+        self.by_version.last_key_value().is_some_and(|(last, _)| *last > version)
+    }
+
+    /// Iterates over the deadlines after `time`, as (deadline, version), earliest first.
+    fn after(&self, time: u64) -> impl Iterator<Item = (u64, u64)> {
+        self.by_deadline.range((time + 1, 0)..).copied()
+    }
+
+    fn retain(&mut self, keep: impl Fn(u64) -> bool) {
+        self.by_version.retain(|version, _| keep(*version));
+        self.by_deadline.retain(|(_, version)| self.by_version.contains_key(version));
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.by_version.len()
+    }
+
     /// The approximate memory use of the deadlines, in bytes.
     pub(crate) fn memory(&self) -> usize {
         DEADLINE_BYTES * self.by_version.len()
@@ -97,7 +129,7 @@ impl Expiry {
         varint::put(out, self.by_version.len() as u64);
         for (version, deadline) in &self.by_version {
             varint::put(out, *version);
-            varint::put(out, (*deadline).min(MAX_GENERATION));
+            varint::put(out, *deadline);
         }
     }
 
@@ -116,5 +148,79 @@ impl Expiry {
             expiry.insert(version, deadline);
         }
         Ok(expiry)
+    }
+}
+
+/// The deadlines in the copy of another participant's map.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CopyExpiry {
+    pub(crate) deadlines: Arc<Expiry>,
+    /// The position in the journal at which each expired value has ended. It passes on to the
+    /// owner's delete of that value, so that the change feed reports only one of the two.
+    ended: Arc<Expiry>,
+}
+
+impl CopyExpiry {
+    /// Sets the deadline of the value with `version`, unless it has one or is not in the `log`.
+    pub(super) fn add(&mut self, version: u64, deadline: u64, log: &Log, hasher: &KeyHasher) {
+        if let Some(entry) = log.at(version)
+            && let Body::One(Op { key, value: Some(_) }) = entry.body
+            && !is_reserved(key)
+            && log.is_current(&entry, key, hasher)
+            && !self.deadlines.has(version)
+        {
+            Arc::make_mut(&mut self.deadlines).insert(version, deadline.max(REPORTED + 1));
+        }
+    }
+
+    /// The earliest deadline that has not been reported.
+    pub(super) fn next_deadline(&self) -> Option<u64> {
+        self.deadlines.after(REPORTED).next().map(|(deadline, _)| deadline)
+    }
+
+    /// Notes that the values which have expired by now end at this `position` of the journal.
+    pub(super) fn report(&mut self, now_ms: u64, position: u64) {
+        let due = self.deadlines.after(REPORTED).take_while(|(deadline, _)| *deadline <= now_ms);
+        for (_, version) in Vec::from_iter(due) {
+            Arc::make_mut(&mut self.deadlines).insert(version, REPORTED);
+            Arc::make_mut(&mut self.ended).insert(version, position);
+        }
+    }
+
+    /// The position in the journal at which the key of the entry with `version` has expired.
+    pub(crate) fn ended_at(&self, version: u64) -> Option<u64> {
+        self.ended.get(version)
+    }
+
+    /// The versions of the entries whose keys have expired after this `position` of the journal.
+    pub(crate) fn ended_since(&self, position: u64) -> impl Iterator<Item = u64> {
+        self.ended.after(position).map(|(_, version)| version)
+    }
+
+    /// Forgets the entries of the `log` that `entry` is about to replace.
+    pub(super) fn replace(&mut self, entry: &Entry<'_>, log: &Log, hasher: &KeyHasher) {
+        for older in entry.ops().filter_map(|op| log.get(op.key, hasher)) {
+            if self.deadlines.has(older.version) {
+                Arc::make_mut(&mut self.deadlines).cancel(older.version);
+            }
+            if let Some(position) = self.ended.get(older.version) {
+                let ended = Arc::make_mut(&mut self.ended);
+                ended.cancel(older.version);
+                if matches!(entry.body, Body::One(Op { value: None, .. })) {
+                    ended.insert(entry.version, position);
+                }
+            }
+        }
+    }
+
+    /// Forgets the entries that the `log` no longer has.
+    pub(super) fn prune(&mut self, log: &Log) {
+        for list in [&mut self.deadlines, &mut self.ended] {
+            Arc::make_mut(list).retain(|version| log.at(version).is_some());
+        }
+    }
+
+    pub(super) fn memory(&self) -> usize {
+        self.deadlines.memory() + self.ended.memory()
     }
 }

@@ -8,6 +8,7 @@ use core::ops::Deref;
 use crate::ground::fragments::PartialUpdate;
 use crate::ground::membership::MemberState;
 use crate::maps::evidence::Evidence;
+use crate::maps::expiry::CopyExpiry;
 use crate::maps::suspects::Suspects;
 use crate::wire::keep::CatchUp;
 
@@ -35,6 +36,8 @@ pub(crate) struct Extras {
     pub(crate) first_generation: Option<u64>,
     /// The liveness of the participant, as set by `Host::mark`.
     pub(crate) member_state: MemberState,
+    /// Set once another participant's map has had a value with a TTL.
+    pub(crate) expiry: Option<CopyExpiry>,
 }
 
 /// The work that is left for a copy that missed a compaction.
@@ -55,6 +58,7 @@ static EMPTY: Extras = Extras {
     evidence: None,
     first_generation: None,
     member_state: MemberState::Alive,
+    expiry: None,
 };
 
 impl LazyExtras {
@@ -76,6 +80,11 @@ impl LazyExtras {
             self.change(clear);
         }
     }
+
+    #[inline]
+    pub(super) fn expiry_mut(&mut self) -> Option<&mut CopyExpiry> {
+        self.0.as_mut()?.expiry.as_mut()
+    }
 }
 
 impl Extras {
@@ -90,6 +99,7 @@ impl Extras {
                 evidence: None,
                 first_generation: None,
                 member_state: MemberState::Alive,
+                expiry: None,
             }
         )
     }

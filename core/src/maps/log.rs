@@ -278,6 +278,11 @@ impl Log {
         }
     }
 
+    /// Returns the entry with this version.
+    pub(crate) fn at(&self, version: u64) -> Option<Entry<'_>> {
+        self.after(version.checked_sub(1)?).next().filter(|entry| entry.version == version)
+    }
+
     /// Returns the entries above `version`, in version order.
     pub(crate) fn after(&self, version: u64) -> After<'_> {
         let mut after = match &self.store {

@@ -245,7 +245,7 @@ impl Target<'_> {
         };
         for entry in entries {
             if is_simple(&entry) {
-                self.copy.log.append(&entry, config.state.history, hasher);
+                self.copy.append(&entry, self.settings);
                 self.copy.advance_to(entry.version);
             } else if let Err(error) = self.append(&entry) {
                 return error.into();
@@ -275,7 +275,7 @@ impl Target<'_> {
             Body::Batch(_) => {}
         }
         found.is_watched |= entry.ops().any(|op| is_watched(op.key));
-        copy.log.append(entry, settings.config.state.history, settings.hasher);
+        copy.append(entry, *settings);
         copy.advance_to(entry.version);
         Ok(())
     }

@@ -309,9 +309,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
 
     pub(crate) fn delete_expired(&mut self, now_ms: u64) {
         while let Some(version) = self.expiry().due(now_ms) {
-            let log = &self.own().log;
-            let entry = log.after(version - 1).next().filter(|entry| entry.version == version);
-            let op = entry.and_then(|entry| entry.ops().next());
+            let op = self.own().log.at(version).and_then(|entry| entry.ops().next());
             let Some(key) = op.map(|op| op.key.to_vec()) else {
                 self.cancel_deadline(version);
                 continue;
@@ -383,7 +381,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         for batch in blocking {
             let Ok(version) = self.next_version() else { return };
             let own = self.own();
-            let held = own.log.after(batch - 1).next().filter(|held| held.version == batch);
+            let held = own.log.at(batch);
             let is_live = |op: &Op<'_>| {
                 let key = Subject::Key(op.key);
                 op.value.is_some() && own.log.is_newest(key, batch, &self.copies.hasher)

@@ -19,7 +19,7 @@ pub struct Participant<'a> {
     /// The host's clock, if it has one.
     pub(crate) now_ms: Option<u64>,
     pub(crate) is_own: bool,
-    /// Set if this is the own participant of a node, and has values with a TTL.
+    /// Set if the map has values with a TTL.
     pub(crate) deadlines: Option<Deadlines<'a>>,
 }
 

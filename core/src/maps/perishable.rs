@@ -77,13 +77,10 @@ impl Label {
         extensions.ages.get_or_insert_default();
     }
 
-    /// Puts `labels` into the section that `reserve` has added.
-    pub(crate) fn attach<'a>(
-        extensions: &mut Extensions<'_>,
-        labels: impl Iterator<Item = &'a Label>,
-    ) {
+    /// Puts the `lines` of labels into the section that `reserve` has added.
+    pub(crate) fn attach(extensions: &mut Extensions<'_>, lines: Vec<AgeLine>) {
         if let Some(ages) = &mut extensions.ages {
-            ages.lines.splice(..0, labels.map(Label::to_line));
+            ages.lines.splice(..0, lines);
         }
     }
 

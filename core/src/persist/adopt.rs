@@ -3,10 +3,12 @@
 use crate::data::Data;
 use crate::error::Error;
 use crate::maps::copy::Replica;
+use crate::records::deadlines::read_deadlines;
 use crate::records::ledger::read_ledger;
 use crate::records::stored::{MALFORMED, Stored};
 use crate::shared::key::SharedKey;
 use crate::state::State;
+use crate::wire::deadlines::Deadline;
 
 /// Replaces the host's own copy with one that was stored.
 pub(super) fn adopt_own(state: &mut State, own: Replica) -> Result<(), Error> {
@@ -22,7 +24,10 @@ pub(super) fn adopt(data: &mut Data, stored: Stored<'_>) -> Result<(), Error> {
     match stored {
         Stored::Map(copy) => adopt_other(&mut data.state, copy)?,
         Stored::Key(key) => data.state.shared_mut().adopt(&key),
-        Stored::Ledger(record) => adopt_ledger(data, &record),
+        Stored::Ledger(record) => match read_deadlines(&record) {
+            Some(lines) => adopt_deadlines(&mut data.state, &lines),
+            None => adopt_ledger(data, &record),
+        },
     }
     Ok(())
 }
@@ -43,6 +48,12 @@ fn adopt_other(state: &mut State, stored: Replica) -> Result<(), Error> {
     });
     state.copies_mut().forget_departed();
     Ok(())
+}
+
+fn adopt_deadlines(state: &mut State, lines: &[Deadline]) {
+    for lines in lines.chunk_by(|a, b| a.short == b.short) {
+        state.copies_mut().add_deadlines(lines[0].short, lines, 0);
+    }
 }
 
 pub(super) fn adopt_ledger(data: &mut Data, record: &SharedKey<'_>) {

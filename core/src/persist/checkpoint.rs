@@ -7,8 +7,11 @@ use crate::ground::clock::Clock;
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::persist::saving::stored_view;
+use crate::records::deadlines::stored_deadlines;
 use crate::records::ledger::LedgerMark;
-use crate::records::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
+use crate::records::record::{
+    Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger, put_stored,
+};
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
@@ -79,9 +82,9 @@ impl Checkpoint {
         }
         let copies = core::iter::from_fn(move || {
             while next.len() < CHUNK_LEN
-                && let Some((_, copy)) = others.next()
+                && let Some((short, copy)) = others.next()
             {
-                put_copy(&mut next, copy);
+                put_other(&mut next, short, copy);
             }
             (!next.is_empty()).then(|| core::mem::take(&mut next))
         });
@@ -158,9 +161,9 @@ impl StoredCopies {
             match (self.summaries.insert(short, now), copy) {
                 (Some(before), _) if before == now => {}
                 (Some(before), Held::Map(copy)) if now.continues(&before) => {
-                    put_growth(&mut out, copy, before)
+                    put_growth(&mut out, short, copy, before)
                 }
-                _ => put_copy(&mut out, copy),
+                _ => put_other(&mut out, short, copy),
             }
         }
         put_ledger(&mut out, view, Some(self.ledger));
@@ -186,7 +189,14 @@ impl StoredCopies {
     }
 }
 
-fn put_growth(out: &mut Vec<u8>, copy: &Replica, before: CopySummary) {
+fn put_other(out: &mut Vec<u8>, short: ShortId, copy: Held<'_>) {
+    put_copy(out, copy);
+    if let Held::Map(map) = copy {
+        put_stored(out, stored_deadlines(short, map, 0));
+    }
+}
+
+fn put_growth(out: &mut Vec<u8>, short: ShortId, copy: &Replica, before: CopySummary) {
     let from = before.reached.1;
     let mut entries = Vec::new();
     copy.log.after(from).for_each(|entry| entries.extend_from_slice(entry.bytes));
@@ -199,4 +209,5 @@ fn put_growth(out: &mut Vec<u8>, copy: &Replica, before: CopySummary) {
         entries: &entries,
     };
     Record::Growth(growth).put(out);
+    put_stored(out, stored_deadlines(short, copy, from));
 }

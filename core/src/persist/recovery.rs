@@ -340,7 +340,7 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     {
         state.copies_mut().change(short, |copy, settings, _| {
             for entry in entries {
-                copy.log.append(&entry, settings.config.state.history, settings.hasher);
+                copy.append(&entry, settings);
                 if let Body::Compact { up_to } = entry.body {
                     copy.schedule_compaction(up_to);
                 }

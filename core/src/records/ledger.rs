@@ -64,13 +64,18 @@ impl SharedRef<'_> {
         let mut value = Vec::new();
         varint::put(&mut value, self.view.ledger().forgotten);
         spans.for_each(|span| span.put(&mut value));
-        let mut bytes = Vec::new();
-        let stamp = Stamp { lowest: 1, bits: 0 };
-        SharedValue { writer: b"-", end_ms: 1, value: Some(&value) }.put(&mut bytes, KEY, stamp);
-        let mut out = Vec::new();
-        put_key(&mut out, &SharedKey::new(KEY, &bytes), LEDGER);
-        out
+        ledger_record(&value)
     }
+}
+
+/// Returns a record in the form of a ledger, with this value.
+pub(super) fn ledger_record(value: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let stamp = Stamp { lowest: 1, bits: 0 };
+    SharedValue { writer: b"-", end_ms: 1, value: Some(value) }.put(&mut bytes, KEY, stamp);
+    let mut out = Vec::new();
+    put_key(&mut out, &SharedKey::new(KEY, &bytes), LEDGER);
+    out
 }
 
 /// Returns the highest forgotten version and the spans in a record of a ledger.

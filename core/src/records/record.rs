@@ -189,14 +189,14 @@ pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
 /// Appends the records of the *ledger*, which lists the replaced values of shared keys. With
 /// `mark`, appends only the changes since then.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
-    put_spans(out, view.shared().stored_ledger(mark));
+    put_stored(out, view.shared().stored_ledger(mark));
 }
 
-/// Appends the record for a part of the ledger, if there is one.
-pub(crate) fn put_spans(out: &mut Vec<u8>, part: Option<Vec<u8>>) {
-    if let Some(ledger) = part {
+/// Appends a record with a body in the form of a copy, if there is one.
+pub(crate) fn put_stored(out: &mut Vec<u8>, body: Option<Vec<u8>>) {
+    if let Some(body) = body {
         Record::Copy.put(out);
-        out.extend(ledger);
+        out.extend(body);
     }
 }
 

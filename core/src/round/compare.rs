@@ -2,6 +2,7 @@
 //! of the two hosts lacks (paper, §3.2). A *digest* lists each copy's generation and version. A
 //! *sketch* sums these into a few cells. A *want* requests the updates of particular participants.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::cell::Cell;
@@ -12,6 +13,7 @@ use crate::maps::catch_up::Sendable;
 use crate::maps::copy::Replica;
 use crate::maps::perishable::Label;
 use crate::round::decide::{Payload, PeerCopy, can_help, decide, is_in_sync};
+use crate::round::lifetimes::Lifetimes;
 use crate::round::sample::Sample;
 use crate::shared::key::SharedKey;
 use crate::sketch::difference;
@@ -81,39 +83,46 @@ pub(crate) struct Missing<'a> {
     pub(crate) partial: Option<(u64, u64)>,
     /// The age of any program broadcasts among the updates. It counts towards their size.
     pub(crate) label: Option<Label>,
+    /// Set if some of the updates may have a TTL. Their deadlines count towards their size too.
+    pub(super) lifetimes: Option<Box<Lifetimes>>,
     /// Whether some of the updates are in the message.
     pub(super) is_put: Cell<bool>,
 }
 
 impl<'a> Missing<'a> {
-    /// Collects the updates that `payload` selects. Without a view, `label` stays `None`.
-    pub(crate) fn new<'v>(
-        view: impl Into<Option<&'v View>>,
+    /// Collects the updates that `payload` selects.
+    pub(crate) fn new(
+        view: &View,
         short: ShortId,
         copy: Held<'a>,
         payload: Payload,
         partial: Option<(u64, u64)>,
     ) -> Self {
-        let from = payload.start().unwrap_or(u64::MAX);
-        let label = match view.into() {
-            Some(view) if !copy.is_key() => Label::new(&view.copies, &view.env, short, from),
-            _ => None,
-        };
-        let updates = copy.sendable_after(from);
-        Missing { short, copy, payload, updates, partial, label, is_put: Cell::new(false) }
+        let mut missing = Missing::unlabelled(short, copy, payload, partial);
+        if let (Held::Map(map), Some(from)) = (copy, payload.start()) {
+            missing.label = Label::new(&view.copies, &view.env, short, from);
+            missing.lifetimes = Lifetimes::new(view, short, map, from);
+        }
+        missing
+    }
+
+    fn unlabelled(
+        short: ShortId,
+        copy: Held<'a>,
+        payload: Payload,
+        partial: Option<(u64, u64)>,
+    ) -> Self {
+        let updates = copy.sendable_after(payload.start().unwrap_or(u64::MAX));
+        let is_put = Cell::new(false);
+        Missing { short, copy, payload, updates, partial, label: None, lifetimes: None, is_put }
     }
 
     fn key(short: ShortId, key: SharedKey<'a>, partial: Option<(u64, u64)>) -> Self {
-        Missing::new(None, short, Held::Key(key), Payload::Updates(0), partial)
+        Missing::unlabelled(short, Held::Key(key), Payload::Updates(0), partial)
     }
 
     /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
-    pub(crate) fn after<'v>(
-        view: impl Into<Option<&'v View>>,
-        short: ShortId,
-        copy: &'a Replica,
-        held: u64,
-    ) -> Option<Self> {
+    pub(crate) fn after(view: &View, short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
         let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
         Some(Missing::new(view, short, Held::Map(copy), decide(copy, &theirs)?, None))
     }

@@ -4,11 +4,13 @@
 
 use alloc::vec::Vec;
 
-use crate::maps::log::scan::Quota;
+use crate::maps::log::scan::{Prefix, Quota};
 use crate::maps::perishable::{self, Label};
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Head;
+use crate::wire::ages::AgeLine;
+use crate::wire::deadlines::{self, Deadline};
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
@@ -37,6 +39,20 @@ pub(crate) enum Fit {
     Nothing,
 }
 
+/// What the optional sections of a message say about the updates in its delta.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Labels {
+    pub(crate) ages: Vec<AgeLine>,
+    pub(crate) deadlines: Vec<Deadline>,
+}
+
+impl Labels {
+    /// The encoded size, without the header of the section `ages`.
+    pub(crate) fn len(&self) -> usize {
+        self.ages.iter().map(AgeLine::len).sum::<usize>() + deadlines::len(&self.deadlines)
+    }
+}
+
 impl<'a> Missing<'a> {
     /// Returns how many of this participant's two numbers differ between the hosts: 1 if only the
     /// peer's version is behind, and 2 if the peer also lacks the generation.
@@ -49,8 +65,29 @@ impl<'a> Missing<'a> {
         HEAD_LEN + self.copy.head().id.len() + self.label_len()
     }
 
+    /// The space that even one update needs outside of the delta, except for its deadline.
     fn label_len(&self) -> usize {
-        self.label.as_ref().map_or(0, Label::len)
+        let deadlines = if self.lifetimes.is_some() { deadlines::HEAD_LEN } else { 0 };
+        self.label.as_ref().map_or(0, Label::len) + deadlines
+    }
+
+    /// The size of an update with its deadline.
+    pub(super) fn entry_len(&self, entry: &Entry<'_>) -> usize {
+        entry.bytes.len() + self.lifetimes.as_ref().map_or(0, |it| it.line_len(entry))
+    }
+
+    /// The space that the updates in the message need outside of the delta.
+    pub(super) fn sent_labels_len(&self) -> usize {
+        self.sent_label().map_or(0, Label::len)
+            + self.lifetimes.as_ref().map_or(0, |it| it.sent_len())
+    }
+
+    /// Adds the labels of the updates that were put into the message.
+    pub(crate) fn add_labels_to(&self, labels: &mut Labels) {
+        labels.ages.extend(self.sent_label().map(Label::to_line));
+        if let Some(lifetimes) = &self.lifetimes {
+            lifetimes.add_sent_to(&mut labels.deadlines);
+        }
     }
 
     /// Whether one of the first updates is [perishable]. Other maps are then sent before this one.
@@ -59,7 +96,7 @@ impl<'a> Missing<'a> {
     }
 
     /// Returns the label, if any of the updates were put into the message.
-    pub(crate) fn sent_label(&self) -> Option<&Label> {
+    fn sent_label(&self) -> Option<&Label> {
         if self.is_put.get() { self.label.as_ref() } else { None }
     }
 
@@ -79,13 +116,14 @@ impl<'a> Missing<'a> {
     /// An upper bound on the size of the participant delta with all updates. It omits the keep
     /// list.
     pub(crate) fn len(&self) -> usize {
-        self.head_len() + self.updates.len()
+        let deadlines = self.lifetimes.as_ref().map_or(0, |it| it.max_len(&self.updates));
+        self.head_len() + self.updates.len() + deadlines
     }
 
     /// An upper bound on the size of the participant delta with only the next update, or 0 if there
     /// are no updates.
     pub(crate) fn next_len(&self) -> usize {
-        self.updates.first().map_or(0, |entry| self.head_len() + entry.bytes.len())
+        self.updates.first().map_or(0, |entry| self.head_len() + self.entry_len(&entry))
     }
 
     /// Whether the peer has partially received the next update.
@@ -114,10 +152,26 @@ impl<'a> Missing<'a> {
             out.truncate(start);
             return fit;
         }
-        self.is_put.set(true);
-        space.bytes -= out.len() - start + self.label_len();
+        self.note_put(entries);
+        space.bytes -= out.len() - start + self.sent_labels_len();
         space.entries -= entries;
         fit
+    }
+
+    /// Notes that the message has a participant delta with the first `count` updates.
+    fn note_put(&self, count: usize) {
+        self.is_put.set(true);
+        if let Some(lifetimes) = &self.lifetimes {
+            lifetimes.note_sent(&self.updates, count);
+        }
+    }
+
+    /// Measures the updates that fit into `quota` together with their deadlines.
+    fn prefix(&self, mut quota: Quota) -> Prefix {
+        if let Some(lifetimes) = &self.lifetimes {
+            quota.entries = lifetimes.count_fitting(&self.updates, quota);
+        }
+        self.updates.prefix(quota)
     }
 
     /// Appends the participant delta, and returns its [`Fit`] and its number of entries. Returns
@@ -151,7 +205,7 @@ impl<'a> Missing<'a> {
         let used = out.len() - start + varint::len(horizon) + self.label_len();
         out.truncate(header_end);
         let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
-        let prefix = self.updates.prefix(Quota { bytes, ..space });
+        let prefix = self.prefix(Quota { bytes, ..space });
 
         let to = if prefix.next_len.is_none() { all } else { prefix.last.max(from) };
         if to == from && keep.list.is_empty() {
@@ -172,7 +226,7 @@ impl<'a> Missing<'a> {
             return Some(EncodedKeepList { list: Vec::new(), is_complete: true });
         };
         let free = space.checked_sub(self.head_len())?;
-        let next = self.updates.first().map(|entry| entry.bytes.len());
+        let next = self.updates.first().map(|entry| self.entry_len(&entry));
         let beside = next.map_or(free, |next| free.saturating_sub(next).min(free / 2));
         let list = |space| {
             let held = self.copy.sendable_after(catch_up.checked_to).map(|entry| entry.version);
@@ -199,9 +253,10 @@ impl<'a> Missing<'a> {
         out.truncate(start);
         // `head` was measured with a one-byte fragment. The real length prefix can be up to three
         // bytes longer.
-        let len = space.saturating_sub(head + 3 + self.label_len()).min(entry.bytes.len() - offset);
+        let labels = self.label_len() + self.entry_len(&entry) - entry.bytes.len();
+        let len = space.saturating_sub(head + 3 + labels).min(entry.bytes.len() - offset);
         if len > 0 {
-            self.is_put.set(true);
+            self.note_put(1);
             self.put_fragment(out, &entry, offset, len);
         }
     }

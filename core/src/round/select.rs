@@ -10,7 +10,6 @@ use fastrand::Rng;
 
 use crate::config::Ordering;
 use crate::maps::log::scan::Quota;
-use crate::maps::perishable::Label;
 use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
@@ -154,7 +153,7 @@ fn datagram(
         Ordering::Breadth => breadth(out, missing, order, rng, free),
     };
     if let Some(fragmented) = fragmented {
-        let labels: usize = missing.iter().filter_map(Missing::sent_label).map(Label::len).sum();
+        let labels: usize = missing.iter().map(Missing::sent_labels_len).sum();
         fragmented.put_next_fragment(out, space - (out.len() - start) - labels);
     }
 
@@ -314,7 +313,7 @@ fn breadth(
                 head = missing[*at].tight_head_len() + keep.list.len();
                 keeps[*at] = Some(keep);
             }
-            let len = head + next.map_or(0, |entry| entry.bytes.len());
+            let len = head + next.map_or(0, |entry| missing[*at].entry_len(&entry));
             let fits = len <= space.bytes;
             if fits {
                 space.bytes -= len;

@@ -9,6 +9,7 @@ use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
 use crate::round::context::Context;
 use crate::round::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Request, describe};
+use crate::round::put::Labels;
 use crate::round::resume::RoundProgress;
 use crate::round::select::{DeltaBudget, Order, select};
 use crate::round::terms::Terms;
@@ -106,7 +107,10 @@ pub(super) fn write(
         start: extensions.swept.map(|it| it.first),
     };
     let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);
-    Label::attach(extensions, missing.iter().filter_map(Missing::sent_label));
+    let mut labels = Labels::default();
+    missing.iter().for_each(|missing| missing.add_labels_to(&mut labels));
+    Label::attach(extensions, labels.ages);
+    extensions.deadlines = labels.deadlines;
     let has_updates = out.len() > start;
     if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));

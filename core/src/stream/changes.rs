@@ -9,11 +9,10 @@ use crate::maps::copy::Replica;
 use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
-use crate::round::put::Fit;
+use crate::round::put::{Fit, Labels};
 use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::wire::ages::AgeLine;
 use crate::wire::delta::{Trailer, put_header};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
@@ -61,7 +60,7 @@ impl SentCopies {
 /// may exceed the `free` space, and have up to `largest` bytes.
 pub(crate) fn put_own(
     out: &mut Vec<u8>,
-    ages: Option<&mut Vec<AgeLine>>,
+    labels: &mut Labels,
     view: &View,
     sent: &mut (u64, u64),
     from: Option<u64>,
@@ -72,9 +71,7 @@ pub(crate) fn put_own(
     if sent.0 != own.generation {
         return Err(NeedsRound);
     }
-    let Some(mut missing) =
-        Missing::after(ages.is_some().then_some(view), view.own_short(), own, sent.1)
-    else {
+    let Some(mut missing) = Missing::after(view, view.own_short(), own, sent.1) else {
         return Ok(());
     };
     if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
@@ -84,11 +81,7 @@ pub(crate) fn put_own(
         free.bytes = free.bytes.max(missing.next_len().min(largest));
     }
     let fit = missing.put(out, &mut free);
-    if let Some(ages) = ages
-        && let Some(label) = missing.sent_label()
-    {
-        ages.push(label.to_line());
-    }
+    missing.add_labels_to(labels);
     *sent = (own.generation, reached(fit, own, sent.1)?);
     Ok(())
 }
@@ -108,7 +101,7 @@ fn reached(fit: Fit, copy: &Replica, held: u64) -> Result<u64, NeedsRound> {
 /// if not even the first one fits.
 pub(crate) fn put_outbox(
     out: &mut Vec<u8>,
-    ages: &mut Vec<AgeLine>,
+    labels: &mut Labels,
     view: &View,
     outbox: &Outbox,
     (position, sent): (&mut u64, &mut SentCopies),
@@ -132,7 +125,7 @@ pub(crate) fn put_outbox(
                 match Missing::after(view, item.short, copy, sent.held(&item, copy)) {
                     None => true,
                     Some(missing) if missing.put(out, &mut free) == Fit::All => {
-                        ages.extend(missing.sent_label().map(|label| label.to_line()));
+                        missing.add_labels_to(labels);
                         sent.add(&item, copy, copy.reached().1);
                         true
                     }
@@ -153,7 +146,7 @@ pub(crate) fn put_outbox(
 /// space, and have up to `largest` bytes. Returns whether updates remain.
 pub(crate) fn put_part(
     out: &mut Vec<u8>,
-    ages: &mut Vec<AgeLine>,
+    labels: &mut Labels,
     view: &View,
     item: &Item,
     sent: &mut SentCopies,
@@ -169,7 +162,7 @@ pub(crate) fn put_part(
         out.truncate(start);
         return Err(NeedsRound);
     };
-    ages.extend(missing.sent_label().map(|label| label.to_line()));
+    missing.add_labels_to(labels);
     sent.add(item, copy, to);
     Ok(!sent.covers(item, copy))
 }

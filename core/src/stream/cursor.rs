@@ -15,10 +15,10 @@ use crate::data::Data;
 use crate::data::outbox::{Item, Source};
 use crate::maps::log::scan::Quota;
 use crate::maps::perishable::Label;
+use crate::round::put::Labels;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::stream::changes::{NeedsRound, SentCopies, put_outbox, put_own, put_part, put_shared};
-use crate::wire::ages::AgeLine;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::short::ShortId;
 
@@ -174,13 +174,13 @@ impl PushCursor {
     pub(super) fn put(
         &mut self,
         out: &mut Vec<u8>,
-        ages: &mut Vec<AgeLine>,
+        labels: &mut Labels,
         data: &Data,
         wants: &dyn Fn(Source) -> bool,
         is_for_node: bool,
     ) -> Result<(), NeedsRound> {
         let Some(sent) = self.sent else { return Ok(()) };
-        self.sent = self.put_after(out, ages, data, sent, wants, is_for_node).ok();
+        self.sent = self.put_after(out, labels, data, sent, wants, is_for_node).ok();
         if self.sent.is_none() {
             self.large_copies.clear();
         }
@@ -192,7 +192,7 @@ impl PushCursor {
     fn put_after(
         &mut self,
         out: &mut Vec<u8>,
-        ages: &mut Vec<AgeLine>,
+        labels: &mut Labels,
         data: &Data,
         mut sent: Mark,
         wants: &dyn Fn(Source) -> bool,
@@ -200,14 +200,14 @@ impl PushCursor {
     ) -> Result<Mark, NeedsRound> {
         let view = &data.state.view;
         if wants(Source::own(view.own_short())) && sent.own != view.own().reached() {
-            self.put_own_changes(out, ages, view, &mut sent.own, is_for_node)?;
+            self.put_own_changes(out, labels, view, &mut sent.own, is_for_node)?;
         }
-        self.put_items(out, ages, data, &mut sent.outbox, wants, is_for_node)?;
+        self.put_items(out, labels, data, &mut sent.outbox, wants, is_for_node)?;
         if let Some(item) = self.large_copies.pop_front()
             && wants(item.source)
         {
             let copies = &mut self.sent_copies;
-            match put_part(out, ages, view, &item, copies, self.quota, LARGEST_UPDATE) {
+            match put_part(out, labels, view, &item, copies, self.quota, LARGEST_UPDATE) {
                 Ok(true) => self.large_copies.push_back(item),
                 Ok(false) => {}
                 Err(NeedsRound) => self.leave_to_round(view, item.short, item.version)?,
@@ -223,24 +223,25 @@ impl PushCursor {
     fn put_own_changes(
         &mut self,
         out: &mut Vec<u8>,
-        ages: &mut Vec<AgeLine>,
+        labels: &mut Labels,
         view: &View,
         sent: &mut (u64, u64),
         is_for_node: bool,
     ) -> Result<(), NeedsRound> {
         let own = view.own_short();
-        // Send the ages of own program messages only once a tick. The peer extrapolates in between.
-        let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
-        let due_ages = if self.aged_at == Some(tick) { None } else { Some(&mut *ages) };
         let largest = if is_for_node { LARGEST_UPDATE } else { 0 };
         if self.left_to_round.contains(&own) {
             *sent = view.own().reached();
             self.has_left_out = true;
-        } else if put_own(out, due_ages, view, sent, self.own_from, self.quota, largest).is_err() {
+        } else if put_own(out, labels, view, sent, self.own_from, self.quota, largest).is_err() {
             self.leave_to_round(view, own, sent.1)?;
             *sent = view.own().reached();
         }
-        if !ages.is_empty()
+        // Send the ages of own program messages only once a tick. The peer extrapolates in between.
+        let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
+        if self.aged_at == Some(tick) {
+            labels.ages.clear();
+        } else if !labels.ages.is_empty()
             && view.env.is_node()
             && view.copies.senders.own.is_some_and(|it| it.origin != own)
         {
@@ -253,7 +254,7 @@ impl PushCursor {
     fn put_items(
         &mut self,
         out: &mut Vec<u8>,
-        ages: &mut Vec<AgeLine>,
+        labels: &mut Labels,
         data: &Data,
         position: &mut u64,
         wants: &dyn Fn(Source) -> bool,
@@ -271,7 +272,7 @@ impl PushCursor {
                 !is_left && self.large_copies.iter().all(|large| large.short != item.short)
             };
             let progress = (&mut *position, &mut self.sent_copies);
-            if put_outbox(out, ages, view, outbox, progress, self.quota, is_pushed).is_ok() {
+            if put_outbox(out, labels, view, outbox, progress, self.quota, is_pushed).is_ok() {
                 return Ok(());
             }
             // The next item exceeds the quota.

@@ -12,6 +12,7 @@ use crate::round::terms::{PushMode, StreamTerms, Terms};
 use crate::stream::cursor::LARGEST_UPDATE;
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
+use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
@@ -106,7 +107,15 @@ impl Fanout {
             ..Context::default()
         };
         let source = host.data.sinks.outbox.relays(Self::PEER).then_some(source);
-        let mut applied = Applied { cx, source, ..Applied::default() };
+        let mut deadlines = Extensions::deadlines(push).unwrap_or_default();
+        // The writer has the same clock, so the time that the push has waited is known.
+        if let Some(written) = Extensions::time(push)
+            && let Some(clock) = host.view().env.current_clock()
+        {
+            let waited_ms = clock.wall_ms.saturating_sub(written.wall_ms);
+            deadlines.iter_mut().for_each(|it| it.left_ms = it.left_ms.saturating_sub(waited_ms));
+        }
+        let mut applied = Applied { cx, source, deadlines, ..Applied::default() };
         host.messages.open(push, cx.seed);
         if let Some(delta) = push.delta {
             delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));

@@ -11,6 +11,7 @@ use crate::control::{Control, Controls, ReceivedPush};
 use crate::data::Data;
 use crate::data::outbox::Source;
 use crate::round::describe::put_acked;
+use crate::round::put::Labels;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::state::view::View;
 use crate::stream::cursor::PushCursor;
@@ -21,6 +22,7 @@ use crate::wire::message::{Kind, Writer};
 use crate::wire::notice::Notice;
 use crate::wire::push::{Features, MAX_DIRECT, Push, Relay, Weight};
 use crate::wire::short::ShortId;
+use crate::wire::time::Time;
 
 const MIN_BACKLOG_BYTES: usize = 16 << 10;
 
@@ -319,11 +321,11 @@ impl Pusher {
         }
         let start = out.len();
         let must_answer = mem::take(&mut self.must_answer);
-        let mut lines = Vec::new();
+        let mut labels = Labels::default();
         if has_changes {
             let is_for_node = self.has_receipts();
             let put =
-                |out: &mut Vec<u8>, _| self.cursor.put(out, &mut lines, data, wants, is_for_node);
+                |out: &mut Vec<u8>, _| self.cursor.put(out, &mut labels, data, wants, is_for_node);
             if out.delta(usize::MAX, 200, put).is_err() {
                 self.ask_for_round();
             }
@@ -367,10 +369,18 @@ impl Pusher {
             receipt: receipt.as_ref(),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
-            ages: Ages::of(lines),
+            ages: Ages::of(labels.ages),
+            deadlines: labels.deadlines,
             lag_ms: (backlog.lag_ms > 0).then_some(backlog.lag_ms),
             ..Extensions::default()
         };
+        // A push without a peer waits in shared memory until each reader looks at it.
+        if stream.peer.is_none()
+            && !extensions.deadlines.is_empty()
+            && let Some(clock) = view.env.current_clock()
+        {
+            extensions.time = Some(Time { wall_ms: clock.wall_ms, permanent_keys: None });
+        }
         if let Some(question) = &question {
             extensions.question = view.cell().map(|cell| (question, cell));
             extensions.ledger = data.state.shared_map.own_span(view.shared());

@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::call::{CallSection, StartStage};
+use crate::wire::deadlines::{self, Deadline};
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerObjection, LedgerSection, MAX_HEAD_LEN, MAX_LINE_LEN, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
@@ -73,6 +74,8 @@ pub(crate) struct Extensions<'a> {
     pub(crate) has_skipped: bool,
     /// The time for which changes have been on their way to the sender.
     pub(crate) lag_ms: Option<u64>,
+    /// How long the enclosed values with a TTL have left to live. Space is reserved for all lines.
+    pub(crate) deadlines: Vec<Deadline>,
 }
 
 // Reading.
@@ -178,6 +181,10 @@ impl Extensions<'_> {
         body(message, tag::BEHIND)?.varint().ok()
     }
 
+    pub(crate) fn deadlines(message: &Message<'_>) -> Option<Vec<Deadline>> {
+        deadlines::read(body(message, tag::DEADLINES)?).ok()
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
@@ -227,6 +234,7 @@ impl Extensions<'_> {
             + unheard::len(&self.failed)
             + usize::from(self.accepts_channels) * FLAG_LEN
             + usize::from(self.has_skipped) * FLAG_LEN
+            + deadlines::len(&self.deadlines)
     }
 }
 
@@ -289,6 +297,9 @@ impl Extensions<'_> {
             out.flag(tag::SKIPPED);
         }
         put(out, tag::BEHIND, self.lag_ms, |ms, out| varint::put(out, ms));
+        if !self.deadlines.is_empty() {
+            put(out, tag::DEADLINES, Some(&*self.deadlines), deadlines::put);
+        }
     }
 }
 

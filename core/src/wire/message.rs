@@ -56,6 +56,7 @@ pub(super) mod tag {
     pub(crate) const CHANNELS: u64 = 64;
     pub(crate) const SKIPPED: u64 = 66;
     pub(crate) const BEHIND: u64 = 68;
+    pub(crate) const DEADLINES: u64 = 70;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -1,6 +1,6 @@
 //! `time := <milliseconds since 1970 (Varint)> <keys (Varint)>?`: the section in which a host shows
-//! its clock to a peer that is not a member. If that peer asks for only some keys, `keys` tells it
-//! the number of all shared keys without a TTL.
+//! its clock to a peer that is not a member, or dates a push in shared memory. If the peer asks for
+//! only some keys, `keys` tells it the number of all shared keys without a TTL.
 
 use alloc::vec::Vec;
 

@@ -131,7 +131,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 25] = [
+        let lenient: [(u64, bool, u8, Rule); 26] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -156,6 +156,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::CHANNELS, !is_push, 16, |it| it.pick.bytes(2)),
             (tag::SKIPPED, !is_push, 16, |it| it.pick.bytes(2)),
             (tag::BEHIND, is_push, 8, |it| varint(it.number(1, MAX_VARINT))),
+            (tag::DEADLINES, true, 4, Self::deadlines),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -625,6 +626,16 @@ impl<'a, 'b> Grammar<'a, 'b> {
     fn call(&mut self) -> Vec<u8> {
         let (role, token) = (self.pick.u8(..4), self.pick.u64(..4).to_be_bytes());
         [&[role], &token[..], &varint(self.number(1, MAX_VARINT))].concat()
+    }
+
+    fn deadlines(&mut self) -> Vec<u8> {
+        let mut body = Vec::new();
+        for short in self.short_ids(4) {
+            body.extend(short.to_be_bytes());
+            body.extend(varint(self.pick.u8(1..5).into()));
+            body.extend(varint(self.number(1, MAX_VARINT)));
+        }
+        body
     }
 
     fn ages(&mut self) -> Vec<u8> {

@@ -3,7 +3,7 @@
 //! It is built from the calls to the hosts, and verifies the result of each call. It does not
 //! support files, groups of calls, or the contents of cards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::{Participant, Status, View};
 
@@ -86,6 +86,8 @@ struct Owner {
     log: Log,
     /// The values that expire, as (deadline, version, key).
     deadlines: Vec<(u64, u64, Vec<u8>)>,
+    /// The versions of all values that were written with a TTL.
+    with_ttl: BTreeSet<u64>,
     /// The time of the last tick, or 0.
     now_ms: u64,
     /// The version at which the process started, until its first tick. The TTLs of later versions
@@ -106,10 +108,18 @@ pub(super) struct Oracle {
 impl Oracle {
     /// Returns the log from which a copy must derive.
     pub(super) fn log(&self, copy: Participant<'_>) -> &Log {
+        &self.owner(copy).log
+    }
+
+    pub(super) fn has_ttl(&self, copy: Participant<'_>, version: u64) -> bool {
+        self.owner(copy).with_ttl.contains(&version)
+    }
+
+    fn owner(&self, copy: Participant<'_>) -> &Owner {
         let mut all = self.owners.values().chain(&self.ended);
         let owner =
             all.find(|owner| owner.generation == copy.generation() && owner.id == copy.id());
-        &owner.unwrap_or_else(|| panic!("the generation of {copy:?} never existed")).log
+        owner.unwrap_or_else(|| panic!("the generation of {copy:?} never existed"))
     }
 
     /// Records the starts, snapshots and new generations of a host.
@@ -197,6 +207,7 @@ impl Owner {
         self.deadlines.retain(|(.., key)| !ops.contains_key(key));
         if let Call::Set(key, _, Some(ttl)) = call {
             self.deadlines.push((self.now_ms + ttl.as_millis() as u64, version, key.clone()));
+            self.with_ttl.insert(version);
         }
         if version > self.log.version() + 1 {
             // The map was full, so the host has compacted it first.

@@ -110,3 +110,31 @@ fn a_lost_copy_voids_its_acknowledgement() {
     meet(&owner, &host, LARGE);
     assert_eq!(acked(&owner, b"a"), Some(1));
 }
+
+#[test]
+fn the_values_of_a_dead_participant_end_on_time_after_a_restart() {
+    for is_closed in [true, false] {
+        let disk = SimDisk::default();
+        let (host, owner) = (open(&disk, 1, 9), peer("owner", 1));
+        tick(&owner, 1_000);
+        tick(&host, 1_000);
+        // The first value is stored with its whole copy, and the second one as a growth of it.
+        for (key, now_ms) in [("first", 11_000), ("second", 21_000)] {
+            owner.set_expiring(key, "v", Duration::from_secs(60)).expect("within the limits");
+            meet(&host, &owner, LARGE);
+            tick(&owner, now_ms);
+            tick(&host, now_ms);
+        }
+        if is_closed {
+            host.close().expect("the disk works");
+        } else {
+            kill(&disk, host);
+        }
+        let host = open(&disk, 2, 9);
+        for (now_ms, count) in [(60_999, 3), (61_000, 2), (70_999, 2), (71_000, 1)] {
+            tick(&host, now_ms);
+            let view = host.view().expect("a usable host");
+            assert_eq!(view.participant(b"owner").map(|it| it.len()), Some(count), "at {now_ms}");
+        }
+    }
+}

@@ -1,4 +1,6 @@
-//! Deleted keys stay deleted while all members are replaced, and one is away.
+//! Deleted keys stay deleted while all members are replaced, and one is away. Keys end on time.
+
+use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::Config;
@@ -72,4 +74,28 @@ fn a_deploy_brings_no_deleted_key_back(runs: u64) {
             assert_eq!(back.count(), 0, "deleted keys are back at {at}");
         }
     });
+}
+
+#[test]
+fn the_key_of_a_lost_member_ends_with_its_ttl() {
+    // The news fit into a push, into a round, or only into a transfer.
+    for count in [1, 100, 5_000] {
+        let net = &mut cluster_with(1, MEMBERS, &Config::default(), |_| {});
+        net.run(10_000);
+        let end_ms = net.now_ms + 30_000;
+        let host = &mut net.processes[0].host;
+        host.tick(Duration::from_millis(net.now_ms));
+        for key in (0..count).map(name) {
+            host.set_expiring(&key, b"", Duration::from_secs(30)).expect("a small value");
+        }
+        let id = host.id().to_vec();
+        net.run(10_000);
+        net.loss = Box::new(|from, to| f64::from(from == 0 || to == 0));
+        for (until_ms, shown) in [(end_ms - 1_500, count), (end_ms + 1_500, 0)] {
+            net.run(until_ms - net.now_ms);
+            for member in &net.processes {
+                assert_eq!(member.host.participant(&id).map(|it| it.len()), Some(shown));
+            }
+        }
+    }
 }

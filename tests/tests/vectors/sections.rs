@@ -75,6 +75,14 @@ fn hosts_write_padding_and_features() {
 }
 
 #[test]
+fn hosts_write_deadlines() {
+    let mut host = writer();
+    host.set_expiring(b"ready", b"1", Duration::from_secs(2)).expect("a small value");
+    let syn = initiate(&mut self::host(b"b", 2));
+    assert_section("deadlines", &answer(&mut host, &syn));
+}
+
+#[test]
 fn hosts_write_the_sections_of_a_visit() {
     let [_, syn_ack, _] = visit(None);
     assert_section("time", &syn_ack);
@@ -187,7 +195,7 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
 /// gossipers show those of `swept`, `call`, `stage`, `failed` and `channels`, and the tests of
 /// messages those of `ages`. The tests of `wait_seen` show that of `skipped`, and those of pushes
-/// that of `behind`.
+/// that of `behind`. The tests of lifetimes show that of `deadlines`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);

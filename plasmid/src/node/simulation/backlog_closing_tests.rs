@@ -435,7 +435,7 @@ fn the_writes_of_a_closing_node_wait_for_one_copy_of_a_download_at_most() {
 /// After a partition, a node downloads for a minute. It writes meanwhile, and closes. Returns the
 /// time until its writes have arrived. With `connects_later`, most of its peers answer only then.
 fn close_during_a_first_round(connects_later: bool) -> Duration {
-    let mut run = Run::new(Life { centre: 4, has_zones: true, value_len: 10_000, ..BRANCH }, 6);
+    let mut run = Run::new(Life { centre: 4, has_zones: true, value_len: 10_000, ..BRANCH }, 7);
     run.cluster.network.bottlenecks[0] = Bottleneck::new(12_000_000, 100 * MS);
     run.cluster.network.cut_off(&[4]);
     run.write(1, 3_000);

@@ -249,3 +249,25 @@ fn a_node_that_reopens_its_file_keeps_its_default_id() {
     cluster.advance(KILLED);
     assert_eq!((cluster.id_of(3), cluster.problem()), (cluster.nodes[3].id.clone(), None));
 }
+
+#[test]
+fn the_key_of_a_frozen_node_ends_with_its_ttl_at_siblings_and_on_other_machines() {
+    for owner in 0..3 {
+        let mut cluster = Cluster::switched_off(3, 3, 1).settle_with(0..8);
+        let host = cluster.host(owner).expect("a node").clone();
+        host.set_expiring("ready", "1", 3 * SECOND).expect("an open host");
+        cluster.perform_actions(owner);
+        cluster.advance(SECOND / 10);
+        cluster.pause(owner, 60 * SECOND);
+        cluster.start(8);
+        for (time, count) in [(SECOND * 28 / 10, 8), (SECOND / 5, 0)] {
+            cluster.advance(time);
+            let shows = |at: &usize| {
+                let host = cluster.host(*at).expect("a node");
+                host.get_from(&cluster.nodes[owner].id, "ready").expect("an open host").is_some()
+            };
+            let readers = Vec::from_iter((0..9).filter(|at| *at != owner).filter(shows));
+            assert_eq!(readers.len(), count, "{readers:?} show the key of {owner}");
+        }
+    }
+}

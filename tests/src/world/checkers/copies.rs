@@ -68,7 +68,7 @@ impl Copies {
         for copy in copies {
             let log = self.oracle.log(copy);
             let visible = check_updates(copy, log, config.state.history);
-            check_getters(copy, &visible);
+            check_getters(copy, &visible, |version| self.oracle.has_ttl(copy, version));
             check_complete(copy, log, &visible, copy.id() == view.id());
             if all_keep_history {
                 check_history(copy, log);
@@ -113,11 +113,13 @@ fn check_updates(copy: Participant<'_>, log: &Log, keeps_history: bool) -> Versi
     visible.map(|update| (update.key.to_vec(), update.version)).collect()
 }
 
-/// Checks that all methods for reading a copy agree with its updates.
-fn check_getters(copy: Participant<'_>, visible: &Versions) {
+/// Checks that all methods for reading a copy agree with its updates. The search in
+/// `host/lifetimes.rs` checks at which time a value with a TTL is hidden.
+fn check_getters(copy: Participant<'_>, visible: &Versions, has_ttl: impl Fn(u64) -> bool) {
     let entries = copy.entries();
     let listed = entries.iter().map(|entry| (entry.key, entry.version));
-    assert!(listed.eq(visible.iter().map(|(key, version)| (&key[..], *version))));
+    let held = visible.iter().map(|(key, version)| (&key[..], *version));
+    assert!(listed.eq(held.filter(|(key, version)| !has_ttl(*version) || copy.get(key).is_some())));
     assert_eq!((copy.len(), copy.is_empty()), (entries.len(), entries.is_empty()));
     entries.iter().for_each(|entry| assert_eq!(copy.get(entry.key), entry.value));
     // To save time, check the history of only one key. The choice rotates with the version.
