@@ -49,7 +49,7 @@ def choose(seed: int) -> Plan:
     limit = rng.choice([""] * len(LIMITS) + LIMITS)
     machines = 2 if limit == "live_ttl_keys" else rng.choice([3, 3, 4])
     network = rng.choice(["ipv4", "ipv4", "ipv4", "ipv6", "nat"])
-    plan = Plan(
+    return Plan(
         seed,
         machines=machines,
         workers=rng.choice([2, 2, 3]),
@@ -68,10 +68,6 @@ def choose(seed: int) -> Plan:
         seeds=rng.choice([1, 2, 2]),
         skew=0 if limit else rng.choice([0, 0, 0, 0, -3, 3]),
     )
-    if limit in ("ttl_keys", "live_ttl_keys"):
-        # A state file can lag behind a delete by seconds. The guide then lets a lease return.
-        plan = replace(plan, durable=0)
-    return plan
 
 
 def parse(words: list[str]) -> Plan:

@@ -3,6 +3,7 @@
 mod builds;
 mod code;
 mod docs;
+mod excuses;
 pub(crate) mod files;
 mod imports;
 mod platforms;

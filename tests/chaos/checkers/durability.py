@@ -59,6 +59,7 @@ def unready(history: History) -> Violations:
         life = history.life(ready)
         count = history.checkpoints_before(life.spawned.at)
         # A starved node can give up on a seed that has answered.
+        # Excuse: A lonely seed.
         is_prompt = ready.at < starts[life] + 1 or life.was_calm(starts[life], ready.at)
         if not count or not is_prompt:
             continue

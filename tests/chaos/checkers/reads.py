@@ -69,6 +69,7 @@ def reads_in_order(history: History) -> Iterator[tuple[Read, Update | None, Upda
     for read in history.of(Read):
         shown, place = history.by_value.get((read.key, read.value)), (read.process, read.source)
         # A relaxed node can lose its last own writes in a crash, and its peers then do too.
+        # Excuse: The last copy.
         if shown and shown.writer.is_relaxed and not shown.write.is_shared:
             continue
         previous, since = seen.get((*place, read.key), (None, inf))

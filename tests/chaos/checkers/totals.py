@@ -64,6 +64,7 @@ def unstored(history: History) -> Violations:
     def is_saved(add: Added) -> bool:
         life, saved = history.life(add), add.at + SAVED_WITHIN
         has_room = "full_disk" not in history.faults_of(life, saved)
+        # Excuse: The last copy.
         return "data_dir" in life.spawned.options and has_room and life.was_calm(add.at, saved)
 
     added = history.of(Added)

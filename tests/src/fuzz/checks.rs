@@ -56,6 +56,7 @@ pub fn guard<T>(
     }
     for (key, (version, _)) in &before.shared {
         // A host accepts an older write after it has forgotten a delete, or set a value aside.
+        // Excuse: A trusted transport.
         let may_go_back = || host.config().remembered == 1 || has(message, tag::OBJECTIONS);
         let is_monotonic = after.shared.get(key).is_none_or(|after| after.0 >= *version);
         let is_allowed = is_monotonic || may_go_back() || ahead.contains(key);

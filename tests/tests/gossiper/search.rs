@@ -61,6 +61,7 @@ impl Written {
             let by_others = net.running().map(reached).max().expect("a process");
             let by_killed = reached(at);
             for write in writes.iter_mut().take(by_killed).skip(by_others) {
+                // Excuse: The last copy.
                 write.may_be_lost = true;
             }
         }

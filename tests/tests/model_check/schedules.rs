@@ -102,7 +102,7 @@ fn a_lagging_reader_gets_in_sync_while_its_owner_keeps_compacting() {
 
 /// A known limitation. A holds the key b but is catching up, so it sends nothing (rule 3). B has
 /// missed the compaction, so A ignores it (rule 2). Only the owner could help, and it is dead. The
-/// copies differ until a host evicts the owner.
+/// copies differ until a host evicts the owner. Excuse: A dead owner.
 #[test]
 fn without_its_owner_a_copy_may_never_catch_up() {
     let steps = [

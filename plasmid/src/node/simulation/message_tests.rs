@@ -226,6 +226,7 @@ impl Chat {
             let got = all.iter().filter(|it| it.sender() == node.id);
             // This is the loss that no host can detect: a sender ends behind a partition, and the
             // reader has never known it alive.
+            // Excuse: The last copy.
             let has_ended = listener.failed.contains(&sender) && cluster.host(sender).is_none();
             if has_ended && got.clone().next().is_none() {
                 continue;

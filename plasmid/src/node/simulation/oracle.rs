@@ -59,7 +59,11 @@ impl Oracle for OwnKeys {
 
 /// Every node has exactly the flags that were set, and were neither deleted nor given a short TTL.
 #[derive(Default)]
-pub(super) struct SharedKeys(BTreeSet<Vec<u8>>);
+pub(super) struct SharedKeys {
+    live: BTreeSet<Vec<u8>>,
+    /// The flags that have got a TTL from a clock that was ahead.
+    ending_late: BTreeSet<Vec<u8>>,
+}
 
 impl Oracle for SharedKeys {
     fn write(&mut self, cluster: &mut Cluster, at: usize) {
@@ -68,7 +72,7 @@ impl Oracle for SharedKeys {
         let keys = host.shared();
         let kind = cluster.rng.u8(..5);
         let known = keys.entries().expect("an open host").into_keys();
-        let known = Vec::from_iter(known.filter(|key| self.0.contains(key)));
+        let known = Vec::from_iter(known.filter(|key| self.live.contains(key)));
         if let Some(old) = cluster.rng.choice(known)
             && kind < 3
         {
@@ -77,7 +81,10 @@ impl Oracle for SharedKeys {
                 _ => keys.delete(&old),
             };
             expect_write(ended);
-            self.0.remove(&old);
+            self.live.remove(&old);
+            if kind == 0 && cluster.network.machines[cluster.nodes[at].machine].clock_error > 0 {
+                self.ending_late.insert(old);
+            }
         }
         // After this purge, no node remembers the delete.
         if kind == 2 {
@@ -86,15 +93,15 @@ impl Oracle for SharedKeys {
             }
         }
         expect_write(keys.set(&new, "on"));
-        self.0.insert(new.into());
+        self.live.insert(new.into());
     }
 
     fn problem(&mut self, cluster: &Cluster, at: usize) -> Option<String> {
         let mut found = host(cluster, at).shared().entries().expect("an open host");
-        // A TTL from a clock that was ahead ends late.
-        found.retain(|_, value| value == b"on");
+        // Excuse: Wrong clocks.
+        found.retain(|key, value| value == b"on" || !self.ending_late.contains(key));
         let found = BTreeSet::from_iter(found.into_keys());
-        let key = found.symmetric_difference(&self.0).next()?;
+        let key = found.symmetric_difference(&self.live).next()?;
         let fate = if found.contains(key) { "back" } else { "lost" };
         Some(format!("the flag {} is {fate}", key.escape_ascii()))
     }
@@ -103,27 +110,39 @@ impl Oracle for SharedKeys {
 /// A reader gets each message once, or a later gap. It gets none from well before its start.
 #[derive(Default)]
 pub(super) struct Broadcasts {
-    /// The time and the sender of each message. Its value is its index.
-    sent: Vec<(Duration, usize)>,
+    /// All messages. The value of each is its index.
+    sent: Vec<Sent>,
     readers: BTreeMap<usize, Reader>,
+}
+
+struct Sent {
+    time: Duration,
+    at: usize,
+    sender: Vec<u8>,
 }
 
 struct Reader {
     messages: Messages,
     started_at: Duration,
     received: Vec<usize>,
+    /// The messages for which a gap stands.
+    skipped: BTreeSet<usize>,
     /// The index of the first message that it must get. `None` until it is known to be ready.
     due_from: Option<usize>,
 }
 
 impl Reader {
-    /// Takes what has arrived when `count` messages are sent. A gap can stand only for these.
-    fn read(&mut self, count: usize) {
+    /// Takes what has arrived. A gap stands only for messages that its sender has `sent` so far.
+    fn read(&mut self, sent: &[Sent]) {
         while let Ok(Some(message)) = self.messages.try_next() {
             let text = String::from_utf8_lossy(message.value());
             match message.kind() {
                 MessageKind::Message => self.received.push(text.parse().expect("a number")),
-                _ => self.due_from = self.due_from.and(Some(count)),
+                _ => {
+                    let sender = message.sender();
+                    let is_named = |at: &usize| sender.is_empty() || sent[*at].sender == sender;
+                    self.skipped.extend((0..sent.len()).filter(is_named));
+                }
             }
         }
     }
@@ -132,30 +151,37 @@ impl Reader {
 impl Oracle for Broadcasts {
     fn on_start(&mut self, cluster: &Cluster, at: usize) {
         let messages = host(cluster, at).messages("").expect("an open host");
-        let started_at = cluster.now;
-        let received = Vec::new();
-        self.readers.insert(at, Reader { messages, started_at, received, due_from: None });
+        let reader = Reader {
+            messages,
+            started_at: cluster.now,
+            received: Vec::new(),
+            skipped: BTreeSet::new(),
+            due_from: None,
+        };
+        self.readers.insert(at, reader);
     }
 
     fn write(&mut self, cluster: &mut Cluster, at: usize) {
-        self.readers.values_mut().for_each(|reader| reader.read(self.sent.len()));
+        self.readers.values_mut().for_each(|reader| reader.read(&self.sent));
         host(cluster, at).broadcast("topic", self.sent.len().to_string()).expect("an open host");
-        self.sent.push((cluster.now, at));
+        let sender = host(cluster, at).view().expect("an open host").id().to_vec();
+        self.sent.push(Sent { time: cluster.now, at, sender });
     }
 
     fn problem(&mut self, _: &Cluster, at: usize) -> Option<String> {
         let reader = self.readers.get_mut(&at).expect("a reader");
         let mut seen = BTreeSet::new();
-        reader.read(self.sent.len());
+        reader.read(&self.sent);
         for &number in &reader.received {
             if !seen.insert(number) {
                 return Some(format!("message {number} arrives twice"));
-            } else if self.sent[number].0 + 2 * SECOND < reader.started_at {
+            } else if self.sent[number].time + 2 * SECOND < reader.started_at {
                 return Some(format!("message {number} is older than its reader"));
             }
         }
+        seen.extend(&reader.skipped);
         let mut due = reader.due_from.replace(self.sent.len())?..self.sent.len();
-        let lost = due.find(|it| self.sent[*it].1 != at && !seen.contains(it))?;
+        let lost = due.find(|it| self.sent[*it].at != at && !seen.contains(it))?;
         Some(format!("message {lost} is lost without a gap"))
     }
 }

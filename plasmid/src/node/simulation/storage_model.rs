@@ -37,6 +37,7 @@ impl Model {
         for (key, number) in due.iter().filter(|(key, _)| !key.contains(REPLACED)) {
             let is_deleted = self.deleted.get(key) >= Some(number);
             match found.get(key) {
+                // Excuse: Forgotten deletes.
                 Some(_) if is_deleted && self.allows_unseen_values => {}
                 Some(found) => assert!(found >= number, "{key} is back at {found}, not {number}"),
                 None => assert!(is_deleted, "{key} is lost"),

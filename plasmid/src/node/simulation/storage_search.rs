@@ -329,6 +329,7 @@ impl Search {
         let disturbances = self.disturbances();
         let started = Worker::start(disk.clone(), self.storage, self.next_number());
         let is_disturbed = self.disturbances() > disturbances;
+        // Excuse: The last copy.
         let due = if is_disturbed { Writes::new() } else { due };
         match started {
             _ if !disk.is_alive() => {}

@@ -115,6 +115,7 @@ pub fn in_sync(world: &World) -> Result<(), String> {
 
 /// Like [`in_sync`], but compares only the versions of a map whose id no process has. A copy can
 /// skip a replaced value, and the write that has replaced it can have ended with its owner.
+/// Excuse: A dead owner.
 pub fn in_sync_beside_orphans(world: &World) -> Result<(), String> {
     compare_copies(world, |id| world.machines.iter().any(|machine| machine.spec.id == id))
 }

@@ -125,6 +125,7 @@ impl Post {
     }
 
     /// Whether late ticks at both ends can make the message look older than the reader.
+    /// Excuse: Wrong clocks.
     fn looks_old_to(&self, reader: &Reader) -> bool {
         let ticked_ms = self.sent_ms - self.sent_late_ms;
         ticked_ms + MAX_AHEAD_MS < reader.opened_ms && self.received_late_ms > MAX_AHEAD_MS
@@ -304,6 +305,7 @@ impl Deliveries {
     }
 
     /// Whether the process at `at` can find out that it may lack a message.
+    /// Excuse: The last copy.
     fn has_trace(&self, at: usize, number: usize) -> bool {
         let post = &self.posts[number];
         let (generation, version) = post.position;
@@ -347,6 +349,7 @@ impl Deliveries {
         let is_before_start = post.is_before(started_ms, IN_FLIGHT_MS, world) && !is_inherited;
         // A file can have the version of a message that its writer has dropped. Only clocks then
         // tell a successor that the message is old.
+        // Excuse: Wrong clocks.
         let is_hidden = ahead_ms > MAX_AHEAD_MS && post.sent_ms < self.process(at).started_ms;
         let is_old = reader.old.contains(&number) && !is_hidden || is_before_start;
         assert!(!is_old, "{at} gets message {number} from before its reader");

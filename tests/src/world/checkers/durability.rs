@@ -135,6 +135,7 @@ impl Durability {
             assert!(copy.position < real.position || copy == real, "a recovered copy is wrong");
             let seen = peer.participant(owner.id()).map_or((0, 0), position);
             // A relaxed host can lose generations, unless each process starts with a higher one.
+            // Excuse: The last copy.
             let may_be_ahead = source == Source::OlderFile
                 || (spec.storage == Storage::Relaxed && spec.generation_step.is_none());
             assert!(

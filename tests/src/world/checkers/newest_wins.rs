@@ -1,6 +1,6 @@
 //! The comparison of the shared map with a naive list of all writes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::{Update, View, persist};
 
@@ -14,7 +14,7 @@ const REWRITE_MS: u64 = 10;
 
 /// Checks that a write of a shared key is visible at once and survives in its writer's file, and
 /// that every host ends up with the newest write. An older write may win only if the hosts may
-/// have forgotten a newer one.
+/// have forgotten a newer one, and no ledger can tell.
 #[derive(Default)]
 pub struct NewestWins {
     writes: BTreeMap<Vec<u8>, Vec<Write>>,
@@ -31,10 +31,17 @@ pub struct NewestWins {
     has_ttl: bool,
     /// Whether the current call deletes a value that is set aside. It then returns no version.
     is_set_aside: bool,
+    /// The version that the host has for the key of the current call.
+    held: Option<u64>,
+    /// The values that the writer of their replacement has seen, as (key, version).
+    replaced: BTreeSet<(Vec<u8>, u64)>,
+    /// The machines whose clocks have ever been wrong or missing.
+    wrong_clocks: BTreeSet<usize>,
 }
 
 #[derive(Debug)]
 struct Write {
+    writer: usize,
     version: u64,
     /// `None` for a delete.
     value: Option<Vec<u8>>,
@@ -54,6 +61,12 @@ impl Checker for NewestWins {
         if let Event::Started(..) = event {
             self.highest_before_start.insert(at, self.highest.get(&at).copied().unwrap_or(0));
         }
+        if world.machines[at].spec.clock_skew_ms != Some(0) {
+            self.wrong_clocks.insert(at);
+        }
+        if let Event::Calling(Call::DeleteShared(key) | Call::SetShared(key, ..)) = event {
+            self.held = version(&world.view(at), key);
+        }
         match event {
             Event::Calling(Call::DeleteShared(key)) => {
                 let view = world.view(at);
@@ -63,19 +76,25 @@ impl Checker for NewestWins {
             Event::Called(Call::DeleteShared(key), &Ok(0)) if self.is_set_aside => {
                 let written = world.machines[at].host.read(persist::last_shared_write);
                 let (_, version) = written.expect("the delete is a write");
-                self.record(at, key, Write { version, value: None, expires: false });
+                self.record(key, Write { writer: at, version, value: None, expires: false });
             }
             Event::Called(Call::DeleteShared(key), &Ok(version)) => {
                 assert_eq!(world.view(at).get_shared(key), None, "a delete has no effect");
                 if version > 0 {
-                    self.record(at, key, Write { version, value: None, expires: self.has_ttl });
+                    self.record(
+                        key,
+                        Write { writer: at, version, value: None, expires: self.has_ttl },
+                    );
                 }
             }
             Event::Called(Call::SetShared(key, value, ttl), &Ok(version)) => {
                 let (is_visible, expires) =
                     (world.view(at).get_shared(key) == Some(value), ttl.is_some());
                 assert!(is_visible || expires, "a write has no effect");
-                self.record(at, key, Write { version, value: Some(value.clone()), expires });
+                self.record(
+                    key,
+                    Write { writer: at, version, value: Some(value.clone()), expires },
+                );
             }
             Event::Started(Source::File, Some(previous)) => {
                 for (key, stored) in &self.stored[&at] {
@@ -102,6 +121,7 @@ impl Checker for NewestWins {
         let views: Vec<View> = world.all().map(|at| world.view(at)).collect();
         let maps: Vec<_> = views.iter().map(View::shared_entries).collect();
         // Hosts with and without a clock disagree about the values that have expired.
+        // Excuse: Wrong clocks.
         if views.iter().all(|view| view.now().is_some() == views[0].now().is_some()) {
             assert!(maps.iter().all(|map| *map == maps[0]), "the shared maps differ: {maps:?}");
         }
@@ -114,7 +134,9 @@ impl Checker for NewestWins {
 }
 
 impl NewestWins {
-    fn record(&mut self, at: usize, key: &[u8], write: Write) {
+    fn record(&mut self, key: &[u8], write: Write) {
+        let at = write.writer;
+        self.replaced.extend(self.held.map(|version| (key.to_vec(), version)));
         let stored = self.stored.entry(at).or_default();
         if write.is_temporary() {
             stored.remove(key);
@@ -135,6 +157,7 @@ impl NewestWins {
 
     /// Whether a restarted process may have written a value again, right after the writes of its
     /// earlier processes.
+    /// Excuse: Wrong clocks.
     fn is_written_again(&self, entry: &Update<'_>) -> bool {
         let value = entry.value.unwrap_or_default();
         let before = self.backdated.get(&(entry.key.to_vec(), value.to_vec()));
@@ -143,6 +166,7 @@ impl NewestWins {
 
     /// Whether a write of the key is so far in the future that hosts may have refused it. Its
     /// writer drops it when its clock is corrected, and may then lack the value that it replaced.
+    /// Excuse: Wrong clocks.
     fn is_too_new(&self, world: &World, key: &[u8]) -> bool {
         self.writes[key].iter().any(|write| write.version >> 18 >= world.now_ms + YEAR_MS)
     }
@@ -163,7 +187,13 @@ impl NewestWins {
             } else if !newest.iter().any(matches) {
                 let version = entry.map_or(0, |entry| entry.version);
                 let mut newer = self.writes[key].iter().filter(|write| write.version > version);
-                let is_excused = newer.any(|write| self.may_be_forgotten(world, key, write));
+                let is_forgotten = newer.any(|write| self.may_be_forgotten(world, key, write));
+                let is_unseen = entry.is_some() && !self.replaced.contains(&(key.into(), version));
+                let wanted = entry.map(|entry| entry.version).or(max);
+                let mut writes = self.writes[key].iter().filter(|it| Some(it.version) == wanted);
+                let has_wrong_clock = writes.any(|it| self.wrong_clocks.contains(&it.writer));
+                // Excuse: Forgotten deletes.
+                let is_excused = is_forgotten && (is_unseen || has_wrong_clock);
                 assert!(is_excused, "{key:?} is {entry:?}, but its newest write is {newest:?}");
                 world.count("forgotten writes");
             }

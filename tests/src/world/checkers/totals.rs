@@ -129,6 +129,7 @@ impl Totals {
     pub const CLOCK_ERROR_MS: i64 = CLOCK_ERROR_MS as i64;
 
     /// Omits the rule for ends, which does not hold if a process adds after its clock was set back.
+    /// Excuse: Wrong clocks.
     pub fn allowing_wrong_ends() -> Totals {
         Totals { allows_wrong_ends: true, ..Totals::default() }
     }
@@ -190,6 +191,7 @@ impl Total {
         }
         if !moment.has_right_clock() {
             // The process can forget what has ever ended by its own clock. Its peers must not.
+            // Excuse: Wrong clocks.
             let ended = self.history.maybe_ended(known.latest_ms);
             known.counted &= !ended;
             known.cleared &= !ended;

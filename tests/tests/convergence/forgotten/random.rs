@@ -161,12 +161,14 @@ impl Run {
         for write in self.hosts.iter().flat_map(|host| host.view().set_aside_writes()) {
             let value = (write.key.to_vec(), write.version);
             let is_replaced = write.version < self.newest[write.key];
+            // Excuse: Forgotten deletes.
             assert!(is_replaced || self.missed_ahead.contains(&value), "{write:?} is set aside");
             self.set_aside.insert(value);
         }
         let keeper = self.hosts[0].view();
         let is_replaced = |old: &&Write| {
             let Some(new) = keeper.shared_write(&old.0) else { return false };
+            // Excuse: Forgotten deletes.
             let is_by_successor = self.inherited.get(old).is_some_and(|id| id == new.writer);
             let is_overwrite = new.value.is_some() && new.end_ms.is_none();
             new.version > old.1 && !(is_by_successor && is_overwrite)

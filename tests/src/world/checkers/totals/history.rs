@@ -70,6 +70,7 @@ impl History {
 
     /// The adds that may have ended by a time. Totals that overlap can become one, with the
     /// earlier end.
+    /// Excuse: Concurrency.
     pub(super) fn maybe_ended(&self, now_ms: u64) -> Adds {
         let last_end = self.adds.iter().map(|add| add.end_ms).filter(|end| *end <= now_ms).max();
         self.select(|add| Some(add.start_ms) < last_end)
@@ -81,6 +82,7 @@ impl History {
     }
 
     /// The adds whose totals have started before a clear.
+    /// Excuse: Concurrency.
     pub(super) fn maybe_cleared(&self) -> Adds {
         self.select(|add| add.earlier_clears < self.clears.len())
     }
