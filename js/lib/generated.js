@@ -46,6 +46,8 @@
  *   Default: 131072.
  * @property {number} [sharedKeys] The limit on the number of shared keys without a TTL. Only local
  *   writes are refused. Default: 65536.
+ * @property {number} [ttlKeys] The limit on the number of shared keys whose TTL has not ended,
+ *   deleted or not. Only local writes are refused. Default: 65536.
  * @property {number} [participantBytes] The limit on the memory for one member's map. An update
  *   uses about 35 bytes besides its key and value. Default: 256MiB.
  * @property {number} [stateBytes] The limit on the memory for the shared keys and the maps of all
@@ -127,7 +129,6 @@
  * @property {number} refusedUnknownSecret
  * @property {number} skipped
  * @property {number} sharedRefusals
- * @property {number} sharedDropped
  * @property {number} storageErrors
  */
 

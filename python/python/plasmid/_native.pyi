@@ -93,6 +93,7 @@ class _Options(TypedDict, total=False):
     participants: int
     keys_per_participant: int
     shared_keys: int
+    ttl_keys: int
     participant_bytes: int
     state_bytes: int
     fragment_bytes: int
@@ -122,6 +123,7 @@ class _NodeOptions(TypedDict, total=False):
     participants: int
     keys_per_participant: int
     shared_keys: int
+    ttl_keys: int
     participant_bytes: int
     state_bytes: int
     fragment_bytes: int
@@ -372,6 +374,9 @@ class Node(Generic[T]):
         """Close the node, as the end of its `with` block does. It first sends its state to up to
         three other nodes. This takes at most two seconds, or up to five minutes if a large state
         delays shared writes. A closed node is read-only. A second call does nothing.
+
+        Raises `UnconfirmedError` if its shared writes or messages may be lost, unless the cluster
+        ends with it. The node is closed even then.
         """
     def counters(self) -> dict[str, int]:
         """Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add
@@ -497,9 +502,8 @@ class Host(Generic[T]):
     A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
     is a `StoreError`, or the call is an `update`.
 
-    Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
-    and `staleness` are unknown, silent participants are not evicted, and a shared write can
-    lose to an older one. Everything else works.
+    A host follows the system's clock, unless you pass a time of your own to `tick`. Call `tick`
+    about once a second, as a node does. Without it, an idle host frees nothing and evicts nobody.
 
     An update that exceeds the budget (the maximum size of a message) is sent in fragments, over
     several rounds. Later updates of the same participant wait for it.
@@ -591,6 +595,8 @@ class Host(Generic[T]):
     - `keys_per_participant`: The number of own keys of one member. Default: 131072.
     - `shared_keys`: The number of shared keys without a TTL. Only local writes are refused.
       Default: 65536.
+    - `ttl_keys`: The number of shared keys whose TTL has not ended, deleted or not. Only local
+      writes are refused. Default: 65536.
     - `participant_bytes`: The memory for one member's map. An update uses about 35 bytes besides
       its key and value. Default: 268435456 (256MiB).
     - `state_bytes`: The memory for the shared keys and the maps of all other members. Default:
@@ -758,10 +764,8 @@ class Host(Generic[T]):
         """Set a key of the host's own map, and return the version of this change. Versions start at
         1 and increase by 1, even if the key already has this value.
 
-        With `ttl_ms`, the host deletes the key at the first `tick` after that many milliseconds.
-        Any later change of the key cancels the TTL. If `tick` was never called, the TTL starts at
-        its first call. Only this host expires the key: if it crashes, its peers keep the key until
-        they evict the host.
+        With `ttl_ms`, the key expires after that many milliseconds. Any later change of the key
+        cancels the TTL. The key ends on time at every reader, even if this host has crashed.
 
         A host with a file returns when the change is on the disk. Only then do readers and peers
         see it. A relaxed host does not wait, and the change is visible immediately.
@@ -829,8 +833,9 @@ class Host(Generic[T]):
         cannot be written, and `ClosedError` after `close`.
 
         `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
-        1970. Raises `ValueError` for a number that looks like seconds, unless the host has a time
-        base of its own, such as an uptime with `generation_ahead_ms=0`.
+        1970. The host's time then stands still until the next tick. Raises `ValueError` for a
+        number that looks like seconds, unless the host has a time base of its own, such as an
+        uptime with `generation_ahead_ms=0`.
         """
     def compact(self, up_to: int | None = None) -> int:
         """Remove the host's own tombstones and replaced values up to the version `up_to` (by
@@ -1191,12 +1196,11 @@ class SharedMap(MutableMapping[T, T]):
     If two hosts write the same key at the same time, one of the two values wins everywhere. There
     are no locks, and there is no compare-and-set: `setdefault` and `pop` only check the local copy.
 
-    Writes are ordered by the clocks of their hosts. So call `Host.tick` before the first write, and
-    then about once a second. A node does this automatically. Whatever the clocks say, a write wins
-    over the writes that its host has already received.
+    Writes are ordered by the clocks of their hosts. Whatever the clocks say, a write wins over the
+    writes that its host has already received.
 
-    A host that starts without a file has no shared keys until it has gossiped. So do not write
-    defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
+    A host that starts without a file has no shared keys until it has gossiped. So at startup, use
+    `setdefault` or `get(key, default)`. A plain write would replace the cluster's value.
 
     A host that returns with a value whose delete it has missed hides that value. See "Old state" in
     docs/keys.md.
@@ -1204,9 +1208,8 @@ class SharedMap(MutableMapping[T, T]):
 
     @property
     def dropped(self) -> int:
-        """The number of keys that this host has dropped from its gossip before they expired,
-        because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not
-        get it. A host that has it keeps it until it expires, up to 65,536 such keys.
+        """The number of live keys that this host has forgotten, because 65,536 writes from a clock
+        that is ahead have ended their TTLs.
         """
     @property
     def refusals(self) -> int:
@@ -1223,10 +1226,7 @@ class SharedMap(MutableMapping[T, T]):
         """Set a key. Returns the version of this write.
 
         With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
-        own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
-        counted from the last `Host.tick`, so call `tick` first.
-
-        Hosts gossip up to 65,536 shared keys whose TTL has not ended. See `dropped`.
+        own clock reaches the deadline, even if the writer has crashed.
 
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
@@ -1289,9 +1289,9 @@ class SharedMap(MutableMapping[T, T]):
     def setdefault(self, key: _Key, default: _Value | T) -> T:
         """Return the value of a key. If the key has none, set it to `default` first.
 
-        Another host can do the same at the same time. Then one of the two values wins everywhere.
-        Do not call this when the host has just started: it would replace a value that the host has
-        not seen yet. `get(key, default)` writes nothing.
+        The default loses to each write of the key that this host has not seen yet, even a delete.
+        So it never replaces a value. If several hosts set defaults, one of them wins everywhere.
+        The change feed names the writer `plasmid-default`.
 
         Raises the errors of `set`.
         """
