@@ -193,7 +193,11 @@ def test_a_job_without_seeds_or_a_worker_clears_alone(
 def test_an_older_worker_that_has_only_read_clears_alone(
     cluster: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    worker = PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])
+    def time_out(_: object) -> None:
+        raise plasmid.TimedOutError("nobody confirms")
+
+    monkeypatch.setattr(AdapterNode, "confirmation", time_out)
+    worker = PlasmidStorage(f"plasmid://{cluster}")
     with pytest.raises(plasmid.TimedOutError):
         worker.clear("key")
     monkeypatch.setattr(AdapterNode, "age", lambda _: 20.0)

@@ -64,7 +64,7 @@ def test_ids_keys_and_values_can_be_text_bytes_or_ints(given: Any, expected: str
     assert host.acked_version(given) is None
     exchange(other, host)
     assert host.acked_version(given) == 4
-    assert host.last_heard(given) is host.staleness(given) is None
+    assert None not in (host.last_heard(given), host.staleness(given))
     assert host.evict(given) == 5
 
     shared = plasmid.Host("a").shared

@@ -52,7 +52,7 @@ def test_a_prefix_is_no_cursor(cluster: str, caplog: pytest.LogCaptureFixture) -
 def test_a_host_says_that_its_clock_keeps_it_from_learning(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
+    a, b = plasmid.Host("a", seed=1), plasmid.Host("b")
     a.tick(60_000)
     exchange(a, b)
     assert "host 'a': this host learns nothing from its peers, because its clock" in caplog.text

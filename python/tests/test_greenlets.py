@@ -32,11 +32,15 @@ handler.emit = lambda record: logged.append(record.getMessage())
 logging.getLogger("plasmid").addHandler(handler)
 
 silent = socket.create_server(("127.0.0.1", 0))
-node = plasmid.Node(sys.argv[1], seeds=[f"127.0.0.1:{silent.getsockname()[1]}"])
-spawn(silent.close)
-node.wait_ready()
-
+address = f"127.0.0.1:{silent.getsockname()[1]}"
+node = plasmid.Node(sys.argv[1], seeds=[address])
 others = []
+spawn(lambda: (silent.close(), others.append(plasmid.Node(sys.argv[1], listen=address))))
+node.wait_ready()
+node.close()
+others.pop().close()
+
+node = plasmid.Node(sys.argv[1])
 spawn(lambda: others.append(plasmid.Node(sys.argv[1])))
 node.wait_joined()
 

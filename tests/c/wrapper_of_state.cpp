@@ -320,11 +320,11 @@ void shared_errors() {
   CHECK(host.shared().dropped() == 0);
   CHECK(host.shared().refusals() == 0 && host.shared().last_refusal() == std::nullopt);
   host.tick(START);
-  ahead.tick(START + 24h * 1000);
+  ahead.tick(START + 24h * 30000);
   ahead.shared().set("k", "v");
   run_round(host, ahead);
   CHECK(host.shared().refusals() > 0 && host.shared().get("k") == "v");
-  CHECK(host.shared().last_refusal()->find("ahead is 1000 days ahead") != std::string::npos);
+  CHECK(host.shared().last_refusal()->find("ahead is 30000 days ahead") != std::string::npos);
 
   const plasmid::Host moved = std::move(host);
   fails_with(PLASMID_INVALID_ARGUMENT, "moved from", [&] { host.shared().set("k", "v"); });

@@ -116,16 +116,21 @@ impl Env {
     }
 
     /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
-    /// allows. Generations come from the system's clock, even if the program keeps another time.
+    /// allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
-        let is_ahead = |clock| generation >> 16 > self.max_accepted_ms(clock, MAX_GENERATION_MS);
+        self.is_beyond_clocks(generation >> 16, MAX_GENERATION_MS)
+    }
+
+    /// Returns whether the host refuses this time in a generation or in a write of a shared key.
+    pub(crate) fn is_beyond_clocks(&self, time_ms: u64, default_ms: u64) -> bool {
+        let is_ahead = |clock| time_ms > self.max_accepted_ms(clock, default_ms);
         if !is_ahead(self.clock) {
             return false;
         }
-        match (self.timekeeper, &self.system_clock) {
-            (Timekeeper::Program, Some(system)) => is_ahead(Some(Clock::first(system.wall_ms()))),
-            _ => true,
-        }
+        // The system's clock may have jumped ahead since the last tick. It also counts if the
+        // program keeps another time, because the writes before its first tick come from there.
+        let system = self.system_clock.as_ref();
+        system.is_none_or(|system| is_ahead(Some(Clock::first(system.wall_ms()))))
     }
 
     /// Returns the latest time that the host accepts in a generation or in a write of a shared key.
@@ -133,7 +138,7 @@ impl Env {
     ///
     /// The bound must keep rising. Otherwise a forged generation or write exactly at the bound
     /// could never be replaced.
-    pub(crate) fn max_accepted_ms(&self, clock: Option<Clock>, default_ms: u64) -> u64 {
+    fn max_accepted_ms(&self, clock: Option<Clock>, default_ms: u64) -> u64 {
         match clock.zip(self.config.generation_ahead) {
             Some((clock, ahead)) => clock.wall_ms.saturating_add(millis(ahead)),
             None => default_ms + self.elapsed_ms,

@@ -136,9 +136,7 @@ impl<'a> SharedRef<'a> {
     /// milliseconds it is ahead of the host's clock.
     pub(crate) fn too_far_ahead(self, version: u64) -> Option<u64> {
         let time = time_of(version);
-        let is_ahead = |clock| time > self.env.max_accepted_ms(clock, MAX_WRITE_MS);
-        // Check the current clock too, because it may have jumped ahead since the last tick.
-        let is_ahead = is_ahead(self.env.clock) && is_ahead(self.env.current_clock());
+        let is_ahead = self.env.is_beyond_clocks(time, MAX_WRITE_MS);
         is_ahead.then(|| time.saturating_sub(self.now_ms()))
     }
 

@@ -75,3 +75,12 @@ fn hosts_with_a_fixed_date_in_the_past_accept_each_other() -> Result<(), Error> 
     assert_eq!(b.get_from("a", "load")?, Some(b"17".into()));
     Ok(())
 }
+
+#[test]
+fn a_write_before_the_first_tick_outlasts_a_date_in_the_past() -> Result<(), Error> {
+    let host = host("a");
+    host.shared().set("early", "on")?;
+    host.tick_at(FIXED_DATE)?;
+    assert!(host.shared().get("early")?.is_some());
+    Ok(())
+}
