@@ -268,12 +268,9 @@ impl Node {
         Ok(interruptible(py, move || Ok(node.leave(timeout.0)?))??)
     }
 
-    /// Close the node, as the end of its `with` block does. It first sends its state to up to three
-    /// other nodes. This takes at most two seconds, or up to five minutes if a large state delays
-    /// shared writes. A closed node is read-only. A second call does nothing.
-    ///
-    /// Raises `UnconfirmedError` if its shared writes or messages may be lost, unless the cluster
-    /// ends with it. The node is closed even then.
+    /// Hand the state over, and close the node, as the end of its `with` block does. A closed node
+    /// is read-only, and a second call does nothing. It closes even if it raises
+    /// `UnconfirmedError`: its shared writes or messages may be lost, and the cluster may live on.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.get().host.close(py)
     }

@@ -155,5 +155,5 @@ def test_a_time_of_eviction_that_is_too_short_is_raised(
 
 def test_clear_stores_the_deletes_of_all_its_portions(cluster: str, tmp_path: Path) -> None:
     fill = "node.shared.update(dict.fromkeys(map(str, range(9000)), ''))"
-    run(cluster, tmp_path, f"{fill}; node.shared.clear(); os._exit(0)")
+    run(cluster, tmp_path, f"{fill}; node.wait_ready(); node.shared.clear(); os._exit(0)")
     assert run(cluster, tmp_path, SHOW) == "{} 0"

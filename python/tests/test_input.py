@@ -29,10 +29,11 @@ def test_nodes_of_one_machine_find_each_other_on_any_address(first: str, second:
     machine = ["env", "unshare", "-rn", "sh", "-c", prepare, "sh"]
     if subprocess.run([*machine, "true"], check=False, capture_output=True).returncode:
         pytest.skip("SKIPPED: network namespaces, iproute2 or IPv6 are missing")
+    seeds = [first] if first == ":9000" else []
     program = (
         "import plasmid\n"
         f"with plasmid.Node('shop', 'a', listen={first!r}):\n"
-        f"    with plasmid.Node('shop', 'b', listen={second!r}, seeds=[':9000']) as b:\n"
+        f"    with plasmid.Node('shop', 'b', listen={second!r}, seeds={seeds}) as b:\n"
         f"        b.wait_joined({TIMEOUT})\n"
     )
     subprocess.run([*machine, sys.executable, "-c", program], check=True)

@@ -34,7 +34,8 @@ def test_the_provider_follows_the_life_of_its_node(cluster: str) -> None:
     client, changed = api.get_client(), queue.Queue[Any]()
     client.add_handler(ProviderEvent.PROVIDER_CONFIGURATION_CHANGED, changed.put)
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        node = plasmid.Node(cluster, seeds=[f":{silent.getsockname()[1]}"], encoding="json")
+        seed = f"127.0.0.1:{silent.getsockname()[1]}"
+        node = plasmid.Node(cluster, seeds=[seed], encoding="json")
         if hasattr(api, "set_provider_and_wait"):
             with pytest.raises(ProviderNotReadyError):
                 api.set_provider_and_wait(Provider(node, timeout=0))
@@ -42,13 +43,11 @@ def test_the_provider_follows_the_life_of_its_node(cluster: str) -> None:
             api.set_provider(Provider(node, timeout=0))
             assert client.get_provider_status() == ProviderStatus.ERROR
         assert client.get_boolean_details("sale", False).error_code == ErrorCode.PROVIDER_NOT_READY
-    with node:
+    with plasmid.Node(cluster, listen=seed), node:
         wait_until(lambda: client.get_provider_status() == ProviderStatus.READY)
         assert client.get_boolean_details("sale", False).error_code == ErrorCode.FLAG_NOT_FOUND
         node.shared["flags/sale"] = True
         assert changed.get(timeout=TIMEOUT).flags_changed == ["sale"]
-        with plasmid.Node(cluster):
-            node.wait_seen(timeout=TIMEOUT)
     wait_until(lambda: client.get_provider_status() == ProviderStatus.STALE)
     details = client.get_boolean_details("sale", False)
     assert (details.value, details.reason) == (True, "STALE")

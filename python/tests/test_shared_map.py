@@ -75,7 +75,7 @@ def test_a_file_keeps_the_shared_map(path: Path, relaxed: bool) -> None:
 
 
 def test_a_clock_that_is_far_ahead_is_reported_once(caplog: pytest.LogCaptureFixture) -> None:
-    right, wrong = plasmid.Host("right"), plasmid.Host("wrong")
+    right, wrong = plasmid.Host("right", seed=1), plasmid.Host("wrong", seed=2)
     right.tick(NOW)
     wrong.tick(NOW + 2 * YEAR)
     assert right.shared.last_refusal is None

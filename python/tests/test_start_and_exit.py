@@ -39,8 +39,9 @@ def test_a_silent_seed_is_named_and_a_sibling_is_no_substitute(cluster: str) -> 
             with pytest.raises(TimeoutError, match=seed):
                 asyncio.run(plasmid.aio.wait_ready(node, 0.05))
             silent.close()
-            asyncio.run(plasmid.aio.wait_ready(node, TIMEOUT))
-            node.wait_joined(0)
+            with plasmid.Node(cluster, listen=seed):
+                asyncio.run(plasmid.aio.wait_ready(node, TIMEOUT))
+                node.wait_joined(0)
 
 
 def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path) -> None:
@@ -106,9 +107,7 @@ with plasmid.Node({cluster!r}, data_dir={str(tmp_path)!r}) as node:
         assert dict(node.shared) == {"sale": "off", "new": "on"}
 
 
-def test_a_refused_write_fails_the_wait_and_is_a_warning(
-    cluster: str, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_refused_write_fails_the_wait_and_the_close(cluster: str) -> None:
     with plasmid.Node(cluster, "member", value_bytes=1000) as member:
         member.wait_ready(TIMEOUT)
         with plasmid.Node(cluster) as writer:
@@ -116,7 +115,7 @@ def test_a_refused_write_fails_the_wait_and_is_a_warning(
             writer.shared["rules"] = "x" * 5000
             with pytest.raises(plasmid.LimitError, match="'member' refuses 'rules'") as raised:
                 writer.wait_seen(timeout=TIMEOUT)
+            with pytest.raises(plasmid.UnconfirmedError, match="its limit value_bytes is 1000"):
+                writer.close()
         assert "rules" not in member.shared
     assert (raised.value.limit, raised.value.value, raised.value.max) == ("value_bytes", 5000, 1000)
-    [warning] = [text for text in caplog.messages if "the node closes" in text]
-    assert "'member' refuses 'rules', because its limit value_bytes is 1000" in warning
