@@ -371,12 +371,10 @@ class Node(Generic[T]):
         fewer) confirm the departure within `timeout` seconds. The node is closed in either case.
         """
     def close(self) -> None:
-        """Close the node, as the end of its `with` block does. It first sends its state to up to
-        three other nodes. This takes at most two seconds, or up to five minutes if a large state
-        delays shared writes. A closed node is read-only. A second call does nothing.
-
-        Raises `UnconfirmedError` if its shared writes or messages may be lost, unless the cluster
-        ends with it. The node is closed even then.
+        """Hand the state over, and close the node, as the end of its `with` block does. A closed
+        node is read-only, and a second call does nothing. It closes even if it raises
+        `UnconfirmedError`: its shared writes or messages may be lost, and the cluster may live
+        on.
         """
     def counters(self) -> dict[str, int]:
         """Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add
