@@ -183,4 +183,5 @@ func TestAWriteThatTheOnlyPeerRefusesIsNotSeen(t *testing.T) {
 	err := writer.WaitSeen(ctx, must(writer.Shared().Set("rules", make([]byte, 1<<20+1))), 0)
 	fails(t, err, plasmid.ErrLimit, "'member' refuses 'rules'")
 	equal(t, err.(*plasmid.Error).Limit, "value_bytes")
+	fails(t, writer.Close(), plasmid.ErrUnconfirmed, "'member' refuses 'rules'")
 }

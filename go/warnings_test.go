@@ -90,7 +90,8 @@ func TestALoggerCanCloseItsHost(t *testing.T) {
 	options.Logger = slog.New(slog.NewTextHandler(log, nil))
 
 	// Both of these warn while they close.
-	for _, host := range []*plasmid.Host{must(plasmid.NewHost(options)), newNode(t, options).Host} {
+	plain := must(plasmid.NewHost(plasmid.Options{ID: "a", Logger: options.Logger, More: untimed}))
+	for _, host := range []*plasmid.Host{plain, newNode(t, options).Host} {
 		must(host.Shared().SetTTL("sale", nil, time.Hour))
 		log.host <- host
 		succeeds(t, host.Close())

@@ -62,7 +62,8 @@ test('a node greets followers only when it is ready', async (t) => {
   mockWarnings(t)
   const seed = createServer().listen(0, '127.0.0.1')
   await once(seed, 'listening')
-  const node = startNode(t, clusterName('ready'), { seeds: [`127.0.0.1:${seed.address().port}`] })
+  const [cluster, address] = [clusterName('ready'), `127.0.0.1:${seed.address().port}`]
+  const node = startNode(t, cluster, { seeds: [address] })
   const socket = new FakeSocket()
   node.publish({ prefix: '' }).accept(socket)
   const [silent] = await once(seed, 'connection')
@@ -70,6 +71,7 @@ test('a node greets followers only when it is ready', async (t) => {
   seed.close()
   silent.destroy()
   assert.equal(sentEarly, 0)
+  startNode(t, cluster, { listen: address })
   await until(() => socket.sent.length === 1)
 })
 

@@ -321,7 +321,7 @@ test('onWarning must be a function, also for a restored host', async () => {
 
 test('close passes the last warnings on before it returns', () => {
   const warnings = []
-  const host = new Host('a', { onWarning: (text) => warnings.push(text) })
+  const host = new Host('a', { seed: 1, onWarning: (text) => warnings.push(text) })
   host.shared.set('k', 'v', { ttl: 1000 })
   host.close()
   assert.match(warnings.join(), /tick/)

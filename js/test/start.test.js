@@ -31,13 +31,25 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
   const server = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const seed = `127.0.0.1:${server.address().port}`
-  const node = startNode(t, randomUUID(), { seeds: [seed] })
+  const cluster = randomUUID()
+  const node = startNode(t, cluster, { seeds: [seed] })
   await once(server, 'connection')
   await assert.rejects(node.waitReady({ timeout: 50 }), { message: new RegExp(seed) })
   await assert.rejects(node.waitReady({ signal: AbortSignal.timeout(10) }), { name: 'AbortError' })
   server.close()
   sockets.forEach((socket) => socket.destroy())
-  assert.equal(await node.waitReady(), false)
+  startNode(t, cluster, { listen: seed }).shared.set('sale', 'on')
+  await node.waitReady()
+  assert.equal(node.shared.get('sale'), 'on')
+})
+
+test('a close fails if the only peer refuses a write', async (t) => {
+  const cluster = randomUUID()
+  await startNode(t, cluster, { valueBytes: 1000 }).waitReady()
+  const writer = startNode(t, cluster, { onWarning() {} })
+  await writer.waitReady()
+  writer.shared.set('rules', 'x'.repeat(5000))
+  await assert.rejects(async () => writer.close(), { code: 'ERR_PLASMID_UNCONFIRMED' })
 })
 
 test('a write in a data directory survives kill -9', (t) => {
