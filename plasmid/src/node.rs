@@ -169,7 +169,7 @@ impl Node {
     /// get three seconds to call.
     ///
     /// A seed that is silent or refuses connections may hide the cluster, so the wait continues.
-    /// Within ten seconds, a node stops waiting if it holds shared keys, or another seed answers.
+    /// Within ten seconds, a node stops waiting if it has stored keys, or another seed answers.
     ///
     /// A node that was ready stays ready, and a default id does not change afterwards, unless a
     /// running member turns out to have the same one.

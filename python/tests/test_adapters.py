@@ -183,7 +183,7 @@ def test_a_job_without_seeds_or_a_worker_clears_alone(
         CLEARS[call](job)
         assert hits(job) == 0
 
-    with contextlib.closing(PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])) as worker:
+    with contextlib.closing(PlasmidStorage(f"plasmid://{cluster}")) as worker:
         hit(worker)
         assert hits(worker) == 1
         CLEARS[call](worker)

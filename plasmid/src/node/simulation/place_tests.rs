@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::node::card::place::Place;
-use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{FOUNDING, MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 
@@ -223,7 +223,7 @@ fn workers_that_start_together_fetch_a_large_state_once() {
         cluster.network.records = Some(vec![0]);
         (0..2).for_each(|at| cluster.start(at));
         (0..2_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
-        cluster.advance(SECOND);
+        cluster.advance(FOUNDING);
         let before = cluster.bytes_out(&[0, 1]);
         cluster.follow();
         for at in 6..12 {

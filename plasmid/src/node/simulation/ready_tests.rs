@@ -115,15 +115,21 @@ fn no_node_is_ready_without_the_state_while_a_member_has_it() {
     });
 }
 
+/// Starts a node whose state file has a shared key.
+fn start_with_stored_key(cluster: &mut Cluster, at: usize) {
+    cluster.nodes[at].disk = Some(FakeDisk::default());
+    cluster.start(at);
+    cluster.set_flag(at, "saved");
+    cluster.close_node(at);
+    cluster.start(at);
+}
+
 #[test]
-fn only_a_node_with_shared_keys_stops_waiting_for_a_silent_seed() {
+fn a_node_with_stored_keys_stops_waiting_for_a_silent_seed() {
     let mut cluster = with_old_node();
     cluster.power_off(0);
-    cluster.start(2);
-    cluster.advance(100 * SECOND);
-    assert!(!cluster.progress(2).is_settled);
-    cluster.set_flag(2, "new");
-    cluster.advance(2 * SECOND);
+    start_with_stored_key(&mut cluster, 2);
+    cluster.advance(10 * SECOND);
     assert!(cluster.progress(2).is_settled);
 }
 
@@ -243,7 +249,7 @@ fn with_large_state(seed: u64) -> Cluster {
         cluster.start(at);
     }
     (0..500).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
-    cluster.advance(SECOND);
+    cluster.advance(FOUNDING);
     cluster
 }
 
@@ -380,8 +386,7 @@ fn a_program_that_repeats_join_gets_ready() {
     let mut cluster = with_old_node();
     cluster.power_off(0);
     cluster.power_off(1);
-    cluster.start(2);
-    cluster.set_flag(2, "saved");
+    start_with_stored_key(&mut cluster, 2);
     for _ in 0..10 {
         cluster.join(2, 0);
         cluster.advance(SECOND);
@@ -390,4 +395,16 @@ fn a_program_that_repeats_join_gets_ready() {
     let address = (cluster.network.machines[0].ip, FIRST_PORT).into();
     cluster.mailbox(2).join(vec![Seed::Address(address)]);
     assert!(cluster.answer(2).is_some(), "{:?}", cluster.progress(2));
+}
+
+#[test]
+fn the_writes_of_new_nodes_do_not_end_their_wait_for_a_seed() {
+    let mut cluster = with_old_node().settle_with([1]);
+    cluster.network.cut_off(&[1]);
+    for at in [2, 3] {
+        cluster.start(at);
+        cluster.set_flag(at, "early");
+    }
+    cluster.advance(60 * SECOND);
+    assert_eq!([cluster.answer(2), cluster.answer(3)], [None, None]);
 }

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | has the state of a ready node, or of a seed that has ended its search | ready |
 //! | has tried all seeds, and has the state of a node that has ended its search | ready |
-//! | has waited for [`MAX_SEARCH`], and holds shared keys or has heard from another seed | ready |
+//! | has waited for [`MAX_SEARCH`], and has stored keys or has heard from another seed | ready |
 //! | has tried all seeds and ports, and every member that it knows has searched | the first |
 //!
 //! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
@@ -55,6 +55,8 @@ pub(crate) struct Search {
     started_at: Duration,
     /// Whether the cluster can have members on other machines.
     spans_machines: bool,
+    /// Whether the node has started with shared keys from a file.
+    has_stored_keys: bool,
     /// The last time at which the node waited for its seeds, and none had answered.
     unanswered_at: Duration,
     /// Whether the node has tried every seed and local port once.
@@ -73,7 +75,9 @@ impl Search {
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         host.lock().write(|host| host.set_searching(true))?;
         let progress = Progress { has_state, ..Progress::default() };
-        Ok(Search { phase: Phase::Starting, progress, spans_machines, ..Search::default() })
+        let has_stored_keys = host.read(has_shared_writes)?;
+        let phase = Phase::Starting;
+        Ok(Search { phase, progress, spans_machines, has_stored_keys, ..Search::default() })
     }
 
     pub(crate) const fn phase(&self) -> Phase {
@@ -306,15 +310,19 @@ impl Search {
             return Ok((Phase::Ready, String::new()));
         }
         let settled = if discovery.has_seeds() { Phase::Ready } else { Phase::Unseeded };
-        let has_keys = cx.host.read(|host| host.view().shared_writes().next().is_some())?;
+        let has_keys = cx.host.read(has_shared_writes)?;
         let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
         // The cluster's state is on its way while a ready member has a connection.
         let is_ready_peer = |it: &RosterEntry| it.card.phase == Phase::Ready && cx.is_linked(it);
-        // Nobody calls a visitor. It waits only with the members that it has found.
-        let is_called = self.spans_machines && (cx.card.is_some() || cx.has_met_peer);
+        // A node that nobody can call waits only with the members that it has found.
+        let listens = cx.card.is_some_and(|card| !card.addresses.is_empty());
+        let is_called = self.spans_machines && (listens || cx.has_met_peer);
+        // The writes of this program, or of another new node, are not the state of a cluster.
+        let has_fetched = self.part.is_some() || self.has_synced();
+        let has_old_keys = self.has_stored_keys || has_keys && has_fetched;
         let awaits_calls = is_called && cx.now < self.unanswered_at + CALL_TIME;
         let is_overdue = self.started_at + MAX_SEARCH <= cx.now
-            && (has_keys || discovery.has_answer_of_seed(cx) && !awaits_calls)
+            && (has_old_keys || discovery.has_answer_of_seed(cx) && !awaits_calls)
             && sender.is_none()
             && !cx.roster.up().any(is_ready_peer);
         let is_open = |it: &&RosterEntry| {
@@ -347,6 +355,10 @@ impl Search {
             waits(settled, "")
         }
     }
+}
+
+fn has_shared_writes(host: &plasmid_core::Host) -> bool {
+    host.view().shared_writes().next().is_some()
 }
 
 /// Whether the peer has begun to send its state. Any program can answer at a local port.
