@@ -183,6 +183,13 @@ impl Receipts {
         accepting.map(|receipt| receipt.holds.writes).max().unwrap_or(0)
     }
 
+    /// The number of the host's shared writes that a peer on another machine has received.
+    #[cfg(feature = "node")]
+    pub(crate) fn writes_on_other_machines(&self, host: &Host) -> u64 {
+        let far = self.iter().filter(|(peer, _)| self.other_machine(host, peer).is_some());
+        far.map(|(_, receipt)| receipt.holds.writes).max().unwrap_or(0)
+    }
+
     /// Whether a running peer has this program's last broadcast message. True if it has sent none.
     #[cfg(feature = "node")]
     pub(crate) fn have_messages(&self, host: &Host) -> bool {

@@ -223,6 +223,18 @@ fn closing_fails_only_for_a_writer_whose_cluster_may_live_on() {
     cluster.start(1);
     cluster.set_flag(1, "flag");
     assert!(fails(&mut cluster, 1), "its seed may be restarting");
+
+    for is_confirmed in [false, true] {
+        let mut cluster = Cluster::switched_off(2, 2, 1).settle_with(0..4);
+        cluster.set_flag(3, "flag");
+        if is_confirmed {
+            let _seen = cluster.host(3).expect("a node").begin_wait_seen(None, None);
+            cluster.perform_actions(3);
+            cluster.advance(SECOND);
+        }
+        cluster.network.cut_off(&[1]);
+        assert_eq!(fails(&mut cluster, 3), !is_confirmed, "its machine is cut off");
+    }
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::receipts::ReceiptService;
-use crate::node::engine::times::LONG_HAND_OVER;
+use crate::node::engine::times::{HAND_OVER, LONG_HAND_OVER};
 use crate::wait::seen::{Answers, WaitSeen};
 
 /// The parts whose state closing reads.
@@ -56,6 +56,8 @@ pub(super) struct Outlook {
     pub(super) stake: Stake,
     is_confirmed: bool,
     is_last_holder: bool,
+    /// Whether another machine counts as alive, and none has confirmed.
+    lacks_other_machine: bool,
     /// Whether the node's last changes are on its disk.
     is_saved: bool,
     objections: Vec<String>,
@@ -117,6 +119,7 @@ impl Outlook {
             stake,
             is_confirmed,
             is_last_holder,
+            lacks_other_machine: missing_machines > 0,
             is_saved,
             objections,
             unreceived,
@@ -142,7 +145,10 @@ impl Outlook {
         view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let losses = self.losses(view, cx)?;
+        let mut losses = self.losses(view, cx)?;
+        if losses.is_empty() && self.is_cut_off_with_writes(cx)? {
+            losses.push("no other machine answers, so only this one has its shared writes".into());
+        }
         let warnings = Vec::from_iter(losses.iter().map(|it| format!("the node closes, but {it}")));
         let has_missed_cluster =
             !cx.phase.is_settled() && view.discovery.pending_seed(cx).is_some();
@@ -153,6 +159,20 @@ impl Outlook {
         let unconfirmed =
             if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, loss, unconfirmed })
+    }
+
+    /// Whether other machines count as alive, but none answers or has this node's shared writes.
+    fn is_cut_off_with_writes(&self, cx: &Context) -> Result<bool, Error> {
+        let answers = |link: &Link| {
+            !link.ends.is_local() && link.received.is_some_and(|it| cx.now < it.last_at + HAND_OVER)
+        };
+        let is_cut_off = self.lacks_other_machine && !member_links(cx).any(answers);
+        if self.is_saved || !is_cut_off {
+            return Ok(false);
+        }
+        cx.host.query(|host, receipts| {
+            host.unexpired_write_count() > receipts.writes_on_other_machines(host)
+        })
     }
 
     /// Describes what may be lost if the node ends now.
