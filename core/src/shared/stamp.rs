@@ -12,6 +12,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::shared::key::SharedKey;
+use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::view::SharedRef;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
@@ -32,6 +33,9 @@ const SMALL_STEP_BITS: u32 = 4;
 /// that is its own write and leads the clock by a time in this range, a burst is outrunning the
 /// clock, so the host takes small steps. A greater lead comes from another host's clock.
 const BURST_LEAD_MS: Range<u64> = 10..1000;
+
+/// The versions of defaults count down to this time, in 2109. They all lie in the year 1970.
+const LAST_DEFAULT_MS: u64 = 1 << 42;
 
 /// The lowest version of a write at the time `now`.
 pub(super) fn version_at(now: Duration) -> u64 {
@@ -68,12 +72,15 @@ pub(super) fn stamp(
     Ok(Stamp { lowest, bits })
 }
 
-/// Stamps a default just above `held` and the version `floor`, so that it loses to each write that
-/// the host has not seen.
+/// Stamps a default so that it loses to each write that the host has not seen, and to each earlier
+/// default. It must exceed `held` and the version `floor`.
 pub(super) fn stamp_default(map: SharedRef<'_>, held: Option<&SharedKey<'_>>, floor: u64) -> Stamp {
     let held = held.filter(|held| map.too_far_ahead(held.version).is_none());
-    match held.map_or(0, |held| held.version).max(floor) {
-        0 => Stamp { lowest: 1 << HASH_BITS, bits: HASH_BITS },
-        seen => Stamp { lowest: seen + 1, bits: MICROSECOND_BITS },
+    let seen = held.map_or(0, |held| held.version).max(floor);
+    if seen > 0 {
+        return Stamp { lowest: seen + 1, bits: MICROSECOND_BITS };
     }
+    let now_ms = map.env.current_clock().map_or(0, |clock| clock.wall_ms);
+    let countdown = if now_ms > FIRST_REAL_MS { LAST_DEFAULT_MS.saturating_sub(now_ms) } else { 0 };
+    Stamp { lowest: (1 << HASH_BITS) + (countdown << MICROSECOND_BITS), bits: MICROSECOND_BITS }
 }

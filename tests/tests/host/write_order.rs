@@ -162,3 +162,16 @@ fn the_take_of_an_old_value_is_remembered_for_half_a_list_of_deletes() {
         assert_eq!(winner(&mut writer, &mut taker), None, "after {earlier} deletes");
     }
 }
+
+#[test]
+fn the_earliest_default_wins() {
+    for value in 0..20 {
+        let [mut old, mut new] = ["old", "new"].map(host);
+        for (host, delay_ms) in [(&mut old, 0), (&mut new, 1)] {
+            host.tick(Duration::from_millis(START_MS + delay_ms));
+            host.shared_or_default(b"key", &[value, delay_ms as u8]).expect("a small value");
+        }
+        gossip(&mut old, &mut new, 1_400);
+        assert_eq!(new.view().get_shared(b"key"), Some(&[value, 0][..]));
+    }
+}
