@@ -1,7 +1,7 @@
 //! Reads the shared keys, or the own keys of a member, from a view.
 
 use plasmid::core::internal::SharedWrite;
-use plasmid::{Participant, Status, View};
+use plasmid::{Participant, Status, Update, View};
 use serde_json::Value;
 
 use crate::failure::{Code, Failure, Result};
@@ -43,12 +43,27 @@ impl Ttl {
 }
 
 /// Returns the entry of a write, unless it is a delete or has expired.
-fn entry_of(write: SharedWrite<'_>, now_ms: u64) -> Option<Entry> {
+pub(crate) fn entry_of(write: SharedWrite<'_>, now_ms: u64) -> Option<Entry> {
     if write.end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
         return None;
     }
     let value = write.value?;
     Some(Entry { key: write.key.to_vec(), value: value.to_vec(), ttl: write.end_ms.map(Ttl::At) })
+}
+
+/// Likewise, for an update of a member's own map.
+fn own_entry(
+    view: &View,
+    owner: Participant<'_>,
+    update: Update<'_>,
+    now_ms: u64,
+) -> Option<Entry> {
+    let end_ms = view.end_ms(owner, update.version);
+    if end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
+        return None;
+    }
+    let value = update.value?;
+    Some(Entry { key: update.key.to_vec(), value: value.to_vec(), ttl: end_ms.map(Ttl::At) })
 }
 
 pub(crate) fn member<'a>(view: &'a View, id: &[u8]) -> Result<Participant<'a>> {
@@ -61,8 +76,8 @@ pub(crate) fn get(view: &View, owner: Option<&[u8]>, key: &[u8]) -> Result<Optio
     let Some(id) = owner else {
         return Ok(view.shared_write(key).and_then(|write| entry_of(write, now_ms())));
     };
-    let value = member(view, id)?.get(key);
-    Ok(value.map(|value| Entry { key: key.to_vec(), value: value.to_vec(), ttl: None }))
+    let owner = member(view, id)?;
+    Ok(owner.history(key).first().and_then(|update| own_entry(view, owner, *update, now_ms())))
 }
 
 /// Likewise, returns all keys with a prefix, in ascending order.
@@ -71,11 +86,9 @@ pub(crate) fn list(view: &View, owner: Option<&[u8]>, prefix: &[u8]) -> Result<V
     let mut entries: Vec<Entry> = match owner {
         None => view.shared_writes().filter_map(|write| entry_of(write, now_ms)).collect(),
         Some(id) => {
-            let updates = member(view, id)?.entries().into_iter();
-            let entries = updates.filter_map(|update| {
-                Some(Entry { key: update.key.to_vec(), value: update.value?.to_vec(), ttl: None })
-            });
-            entries.collect()
+            let owner = member(view, id)?;
+            let updates = owner.entries().into_iter();
+            updates.filter_map(|update| own_entry(view, owner, update, now_ms)).collect()
         }
     };
     entries.retain(|entry| entry.key.starts_with(prefix));

@@ -378,6 +378,14 @@ impl View {
         self.own().reached()
     }
 
+    /// The time since 1970 at which a participant's value with `version` ends, if it has a TTL.
+    pub fn end_ms(&self, of: Participant<'_>, version: u64) -> Option<u64> {
+        let expiry = if of.is_own { &self.copies.expiry } else { of.deadlines?.expiry };
+        let deadline = expiry.get(version)?;
+        let clock = self.env.current_clock()?;
+        Some((deadline + clock.wall_ms).saturating_sub(clock.now_ms))
+    }
+
     /// The generation and version of a copy, as peers see it. Readers see an eviction later.
     pub fn reached_by(&self, id: &[u8]) -> Option<(u64, u64)> {
         self.copy(id).map(|copy| copy.reached())

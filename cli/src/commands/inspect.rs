@@ -6,10 +6,10 @@ use plasmid::{FileError, Inspection, Participant};
 use serde_json::json;
 
 use crate::commands::read;
-use crate::entries::{self, Entry};
+use crate::entries::{self, Entry, entry_of};
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
-use crate::text::{self, count, quoted};
+use crate::text::{self, count, now_ms, quoted};
 use crate::{document, input};
 
 /// The size of the largest file. It is read into memory, like a node does it.
@@ -69,9 +69,8 @@ fn load(file: &Path) -> Result<Inspection> {
 
 /// The old values that the cluster has deleted or replaced, in ascending order of their keys.
 fn set_aside(found: &Inspection) -> Vec<Entry> {
-    let entries = found.view.set_aside_writes().filter_map(|write| {
-        Some(Entry { key: write.key.to_vec(), value: write.value?.to_vec(), ttl: None })
-    });
+    let now_ms = now_ms();
+    let entries = found.view.set_aside_writes().filter_map(|write| entry_of(write, now_ms));
     let mut entries: Vec<Entry> = entries.collect();
     entries.sort_unstable_by(|a, b| a.key.cmp(&b.key));
     entries

@@ -32,6 +32,17 @@ fn a_round_trip_keeps_any_bytes_and_the_ttls() {
 }
 
 #[test]
+fn an_export_of_own_keys_has_their_ttls() {
+    let cluster = Cluster::of(1);
+    cluster.host().set_expiring("ready", "1", Duration::from_secs(3600)).expect("a write");
+    let id = String::from_utf8_lossy(cluster.host().view().expect("a view").id()).into_owned();
+    let export = cluster.run(&format!("export --member {id}")).ok();
+    let export: serde_json::Value = serde_json::from_str(&export).expect("JSON");
+    let ttl_ms = export["ready"]["ttl_ms"].as_u64().expect("a TTL");
+    assert!((1_800_000..3_700_000).contains(&ttl_ms), "{export}");
+}
+
+#[test]
 fn a_file_is_read_as_people_type_and_save_it() {
     let cluster = Cluster::of(1);
     let text = "{\r\n\"text\": \"é😀\",\r\n\"flag\": false, \"price\": 1.50,\r\n\
