@@ -109,6 +109,7 @@ impl Fleet {
             let has_ended =
                 self.ends.get(&(owner, update.version)).is_some_and(|it| *it <= self.now);
             // With a history, replaced values travel too, and their replacements come later.
+            // Excuse: A dead owner.
             if self.config.state.history && is_replaced(update) {
                 return copy.get(key).is_some();
             }
