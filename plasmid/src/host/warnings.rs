@@ -30,8 +30,9 @@ impl Host {
     /// # fn main() -> Result<(), plasmid::Error> {
     /// let host = Host::new("a", Config::default())?;
     /// host.keep_warnings();
-    /// host.tick_at(std::time::Duration::from_secs(17))?; // a mistake, as this is in 1970
+    /// host.tick()?;
     /// let peer = Host::new("b", Config::default())?;
+    /// peer.tick_at(std::time::Duration::from_secs(4_102_444_800))?; // a mistake: the year 2100
     /// peer.shared().set("sale", "on")?;
     /// let answer = peer.receive(&host.initiate(1200)?, 1200)?.message.unwrap_or_default();
     /// host.receive(&answer, 1200)?;
