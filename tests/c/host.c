@@ -215,7 +215,7 @@ static void iteration(void) {
   plasmid_participant next;
   OK(plasmid_participants_next(participants, &next));
   CHECK(SLICE_IS("a", next.id) && next.presence == PLASMID_PARTICIPANT_PRESENT);
-  CHECK(next.last_heard_ms > 0 && next.last_heard_ms != UINT64_MAX);
+  CHECK(next.last_heard_ms != UINT64_MAX);
   OK(plasmid_participants_next(participants, &next));
   CHECK(SLICE_IS("b", next.id));
   for (int i = 0; i < 2; i++)
