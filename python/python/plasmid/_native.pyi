@@ -1287,9 +1287,9 @@ class SharedMap(MutableMapping[T, T]):
     def setdefault(self, key: _Key, default: _Value | T) -> T:
         """Return the value of a key. If the key has none, set it to `default` first.
 
-        The default loses to each write of the key that this host has not seen yet, even a delete.
-        So it never replaces a value. If several hosts set defaults, one of them wins everywhere.
-        The change feed names the writer `plasmid-default`.
+        The default loses to each write of the key that this host has not seen yet: an earlier
+        default, and even a delete or an expired value. So it never replaces a value, but the key
+        can vanish again. The change feed names the writer `plasmid-default`.
 
         Raises the errors of `set`.
         """
