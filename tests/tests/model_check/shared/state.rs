@@ -96,12 +96,10 @@ impl<'a> State<'a> {
         let Some(list) = write.list(Rules::ALL) else { return false };
         let others = self.writes.iter().flatten();
         let others = others.filter(|it| it.key != write.key && it.list(Rules::ALL) == Some(list));
-        let are_enough = |is_above: &dyn Fn(&&Write) -> bool| {
-            let keys = others.clone().filter(is_above).fold(0u8, |keys, it| keys | 1 << it.key);
-            keys.count_ones() as usize >= self.config.remembered
-        };
-        are_enough(&|other| other.age() > write.age())
-            && (list == List::Deleted || are_enough(&|other| other.end() > write.end()))
+        let newer = others.filter(|it| it.age() > write.age());
+        let displacing = newer.filter(|it| list == List::Deleted || it.time >= write.expiry);
+        let keys = displacing.fold(0u8, |keys, it| keys | 1 << it.key);
+        keys.count_ones() as usize >= self.config.remembered
     }
 
     /// Returns the write that `action` produces. Returns `None` if the action is not a write, or if
