@@ -100,6 +100,7 @@ func TestALoggerCanCloseItsHost(t *testing.T) {
 
 	// The close warns while the handler still holds its lock.
 	running := newNode(t, options)
+	must(running.WaitReady(patient(t)))
 	must(running.Shared().SetTTL("sale", nil, time.Hour))
 	log.host <- running.Host
 	succeeds(t, running.Join("file:/dev/null/missing"))
