@@ -28,7 +28,7 @@ test-model: | test-programs
 recordings: test-programs
 	target/debug/record target/recordings
 
-lint-rust:
+lint-rust: $(if $(NODE),$(VENV)/installed)
 	$(CARGO) fmt --check
 	$(CARGO) fmt --check --manifest-path benches/peers/rust/Cargo.toml
 	$(CARGO) fmt --check --manifest-path fuzz/Cargo.toml
