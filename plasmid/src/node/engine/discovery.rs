@@ -161,7 +161,7 @@ impl Discovery {
     pub(super) fn pending_seed(&self, cx: &Context) -> Option<String> {
         // A visitor founds no cluster, and a person waits for its result. A member behind NAT can
         // be a seed although it cannot call its own address.
-        let is_seed = |card: &Card| card.addresses.iter().any(|at| self.seeds.contains(*at));
+        let is_seed = |card: &Card| card.addresses.iter().any(|at| self.seeds.can_become(*at));
         let may_skip = cx.card.is_none_or(is_seed);
         let name = self.lookups.pending().next().map(ToString::to_string);
         name.or_else(|| Some(self.seeds.pending(&self.history, may_skip)?.to_string()))

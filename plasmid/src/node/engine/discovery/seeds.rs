@@ -94,6 +94,15 @@ impl Seeds {
         self.given.contains(&address) || self.machine_of(address).is_some()
     }
 
+    /// Whether this node, at `own`, is a seed or will take over the lower default port of one.
+    pub(super) fn can_become(&self, own: SocketAddr) -> bool {
+        let is_lower = |seed: &SocketAddr| {
+            let is_here = seed.ip() == own.ip() || seed.ip().to_canonical().is_loopback();
+            is_here && (FIRST_PORT..own.port()).contains(&seed.port())
+        };
+        self.contains(own) || ports().contains(&own.port()) && self.given.iter().any(is_lower)
+    }
+
     /// Whether a live member publishes this address.
     pub(super) fn is_known(&self, address: SocketAddr) -> bool {
         self.known.contains(&address)
