@@ -105,7 +105,7 @@ test('calls work above 2 GiB, and while the memory grows', () => {
     exports.memory.grow(2 ** 15)
     while (exports.plasmid_lend(1) > 0) exports.plasmid_lend(1000)
     exports.plasmid_end_loans = () => {}
-    const [a, b] = ['a', 'b'].map((id) => new Host(id, { generation: 2n ** 60n }))
+    const [a, b] = ['a', 'b'].map((id) => new Host(id, { generation: 2n ** 56n }))
     const values = ['short', 'ü'.repeat(100), 'x'.repeat(1_000_000)]
     for (const value of values) await a.promises.set(value.length, value)
     a.set(Uint8Array.of(0xff), Uint8Array.of(0xff))
@@ -114,7 +114,7 @@ test('calls work above 2 GiB, and while the memory grows', () => {
     for (const value of values) assert.ok(b.get(value.length, { participant: 'a' }) === value)
     assert.deepEqual([...b.get('\udcff', { participant: 'a' })], [0xff])
     assert.deepEqual(Host.restore(b.snapshot()).entries('a'), a.entries())
-    assert.equal(b.generationOf('a'), 2n ** 60n)
+    assert.equal(b.generationOf('a'), 2n ** 56n)
     return exports.plasmid_lend(1) >>> 0
   })
   assert.ok(addresses > 2 ** 31)
