@@ -91,6 +91,13 @@ impl Copies {
         &self.own
     }
 
+    /// Returns a snapshot of the host's own copy that has its deadlines, as other copies do.
+    pub(crate) fn own_with_deadlines(&self) -> Replica {
+        let mut own = self.own.clone();
+        own.extras.change(|it| it.expiry.get_or_insert_default().deadlines = self.expiry.clone());
+        own
+    }
+
     pub(crate) const fn own_short(&self) -> ShortId {
         self.own_short
     }

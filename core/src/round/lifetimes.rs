@@ -27,10 +27,10 @@ impl Lifetimes {
     /// Returns `None` unless a value of `copy` above the version `from` has a TTL.
     #[inline]
     pub(super) fn new(view: &View, short: ShortId, copy: &Replica, from: u64) -> Option<Box<Self>> {
-        let expiry = if short == view.own_short() {
-            &view.copies.expiry
-        } else {
-            &copy.extras.expiry.as_ref()?.deadlines
+        let expiry = match &copy.extras.expiry {
+            Some(expiry) => &expiry.deadlines,
+            None if short == view.own_short() => &view.copies.expiry,
+            None => return None,
         };
         if !expiry.has_any_above(from) {
             return None;

@@ -45,7 +45,7 @@ pub(crate) fn serve<'a>(
             && new_pins < MAX_NEW_PINS
         {
             new_pins += 1;
-            kept.push(Pin::new(peer, missing.short, missing.copy));
+            kept.push(Pin::new(peer, missing.short, missing.copy, &view.copies));
         }
     }
     kept.iter_mut().for_each(|pin| pin.used_ms = view.env.elapsed_ms);

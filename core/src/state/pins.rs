@@ -7,6 +7,7 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
 use crate::shared::key::SharedKey;
 use crate::state::held::Held;
@@ -34,8 +35,9 @@ pub(crate) struct Pin {
 }
 
 impl Pin {
-    pub(crate) fn new(peer: ShortId, short: ShortId, held: Held<'_>) -> Self {
+    pub(crate) fn new(peer: ShortId, short: ShortId, held: Held<'_>, copies: &Copies) -> Self {
         let frozen = Arc::new(match held {
+            Held::Map(_) if short == copies.own_short() => Frozen::Map(copies.own_with_deadlines()),
             Held::Map(copy) => Frozen::Map(copy.clone()),
             Held::Key(key) => Frozen::Key { key: key.key.into(), entry: key.bytes.into() },
         });

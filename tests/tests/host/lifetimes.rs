@@ -13,7 +13,6 @@ use plasmid_tests::seeds::with_seeds;
 const NOW: u64 = 1_766_000_000_000;
 const OWNERS: usize = 2;
 const HOSTS: usize = 5;
-const LARGE: usize = 1_500;
 
 struct Fleet {
     rng: Rng,
@@ -56,7 +55,7 @@ impl Fleet {
     fn write(&mut self, owner: usize) {
         let Fleet { rng, hosts, .. } = self;
         let key = [rng.u8(..60)];
-        let value = vec![1; if rng.u8(..50) == 0 { LARGE } else { rng.usize(..9) }];
+        let value = vec![1; if rng.u8(..50) == 0 { 1_500 } else { rng.usize(..9) }];
         let ttl = rng.u64(1..5_000);
         let host = &mut hosts[owner];
         let written = match rng.u8(..20) {
@@ -109,10 +108,9 @@ impl Fleet {
         newest.retain(|key, update| {
             let has_ended =
                 self.ends.get(&(owner, update.version)).is_some_and(|it| *it <= self.now);
-            // In a history or in fragments, replaced values travel too.
+            // With a history, replaced values travel too, and their replacements come later.
             // Excuse: A dead owner.
-            let is_large = update.value.is_some_and(|value| value.len() == LARGE);
-            if (self.config.state.history || is_large) && is_replaced(update) {
+            if self.config.state.history && is_replaced(update) {
                 return copy.get(key).is_some();
             }
             let is_live = update.value.is_some() && !has_ended;
