@@ -177,7 +177,7 @@ func TestAContextEndsEveryWait(t *testing.T) {
 }
 
 func TestASharedKeyTellsItsRemainingTTL(t *testing.T) {
-	host, now := newHost(t, "a"), time.Now()
+	host, now := newHost(t, "a"), time.Unix(1_700_000_000, 0)
 	shared := host.Shared()
 	succeeds(t, host.Tick(now))
 	must(shared.SetTTL("sale", []byte("on"), time.Minute))
