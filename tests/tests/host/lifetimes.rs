@@ -122,7 +122,7 @@ impl Fleet {
     }
 }
 
-search!(own_values_end_on_time_at_every_reader, quick: 20, long: 400);
+search!(own_values_end_on_time_at_every_reader, quick: 10, long: 100);
 fn own_values_end_on_time_at_every_reader(runs: u64) {
     with_seeds(runs, |seed| {
         let mut fleet = Fleet::new(seed);
