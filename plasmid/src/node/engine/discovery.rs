@@ -143,12 +143,12 @@ impl Discovery {
         self.has_remote_seed
     }
 
-    /// Whether a seed on another machine has answered. One on this machine counts only if all seeds
-    /// are loopback addresses.
+    /// Whether a seed on another machine has answered, and some seed still runs. One on this
+    /// machine counts only if all seeds are loopback addresses.
     pub(super) fn has_answer_of_seed(&self, cx: &Context) -> bool {
         let is_local =
             self.lookups.is_done() && self.seeds.addresses().all(|it| it.ip().is_loopback());
-        self.has_remote_seed
+        self.has_remote_seed && !self.seeds.are_lost(&self.history)
             || is_local && cx.links.linked().iter().any(|id| self.is_seed(id, cx.roster))
     }
 

@@ -408,3 +408,13 @@ fn the_writes_of_new_nodes_do_not_end_their_wait_for_a_seed() {
     cluster.advance(60 * SECOND);
     assert_eq!([cluster.answer(2), cluster.answer(3)], [None, None]);
 }
+
+#[test]
+fn a_seed_that_ends_before_it_is_ready_ends_no_wait() {
+    let mut cluster = Cluster::switched_off(2, 1, 1).seeded_by(&[0]);
+    [0, 1].into_iter().for_each(|at| cluster.start(at));
+    cluster.advance(SECOND);
+    cluster.exit(0);
+    cluster.advance(60 * SECOND);
+    assert_eq!(cluster.answer(1), None);
+}
