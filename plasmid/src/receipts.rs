@@ -183,13 +183,6 @@ impl Receipts {
         accepting.map(|receipt| receipt.holds.writes).max().unwrap_or(0)
     }
 
-    /// The number of the host's shared writes that a peer on another machine has received.
-    #[cfg(feature = "node")]
-    pub(crate) fn writes_on_other_machines(&self, host: &Host) -> u64 {
-        let far = self.iter().filter(|(peer, _)| self.other_machine(host, peer).is_some());
-        far.map(|(_, receipt)| receipt.holds.writes).max().unwrap_or(0)
-    }
-
     /// Whether a running peer has this program's last broadcast message. True if it has sent none.
     #[cfg(feature = "node")]
     pub(crate) fn have_messages(&self, host: &Host) -> bool {
@@ -208,6 +201,16 @@ impl Receipts {
         let mut running = self.of_running(host);
         (changes > 0 || writes > 0)
             && !running.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)
+    }
+
+    /// Whether a peer that has left or stopped has brought shared writes which no member that stays
+    /// is known to hold, not even a failed one.
+    #[cfg(feature = "node")]
+    pub(crate) fn is_sole_heir(&self, host: &Host) -> bool {
+        let departed = self.iter().filter(|(peer, _)| !stays(host, peer, u64::MAX));
+        let changes = departed.map(|(_, receipt)| receipt.brought).fold(self.orphaned, u64::max);
+        let mut staying = self.peers.keys().filter_map(|peer| self.get(host, peer));
+        changes > 0 && !staying.any(|one| one.holds.changes >= changes)
     }
 
     /// The receipts of the peers that stay, and have not failed.

@@ -194,7 +194,7 @@ fn a_writer_waits_while_a_large_state_arrives() {
 }
 
 #[test]
-fn closing_fails_only_for_a_writer_whose_cluster_may_live_on() {
+fn closing_fails_only_for_a_writer_or_its_heir_whose_cluster_may_live_on() {
     let fails = |cluster: &mut Cluster, at: usize| {
         cluster.close_node(at);
         cluster.nodes[at].ending.as_ref().expect("an ending").0.loss.is_some()
@@ -206,7 +206,19 @@ fn closing_fails_only_for_a_writer_whose_cluster_may_live_on() {
     cluster.pause(MEMBER, 60 * SECOND);
     cluster.set_flag(WRITER, "flag");
     assert!(!fails(&mut cluster, WRITER), "the reader has its write");
-    assert!(!fails(&mut cluster, READER), "it has written nothing");
+    assert!(fails(&mut cluster, READER), "it has the last copy");
+
+    let mut cluster = machine(&[MEMBER, READER]);
+    cluster.set_flag(MEMBER, "flag");
+    cluster.advance(SECOND);
+    cluster.pause(MEMBER, 60 * SECOND);
+    cluster.advance(30 * SECOND);
+    assert!(!fails(&mut cluster, READER), "the failed writer still has its write");
+
+    let mut cluster = Cluster::switched_off(2, 2, 1).settle_with(0..4);
+    cluster.network.cut_off(&[1]);
+    cluster.set_flag(3, "flag");
+    assert_eq!([3, 2].map(|at| fails(&mut cluster, at)), [false, true], "a cut-off machine");
 
     for is_frozen in [false, true] {
         let mut cluster = machine(&[MEMBER, WRITER]);
@@ -223,18 +235,6 @@ fn closing_fails_only_for_a_writer_whose_cluster_may_live_on() {
     cluster.start(1);
     cluster.set_flag(1, "flag");
     assert!(fails(&mut cluster, 1), "its seed may be restarting");
-
-    for is_confirmed in [false, true] {
-        let mut cluster = Cluster::switched_off(2, 2, 1).settle_with(0..4);
-        cluster.set_flag(3, "flag");
-        if is_confirmed {
-            let _seen = cluster.host(3).expect("a node").begin_wait_seen(None, None);
-            cluster.perform_actions(3);
-            cluster.advance(SECOND);
-        }
-        cluster.network.cut_off(&[1]);
-        assert_eq!(fails(&mut cluster, 3), !is_confirmed, "its machine is cut off");
-    }
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::receipts::ReceiptService;
-use crate::node::engine::times::{HAND_OVER, LONG_HAND_OVER};
+use crate::node::engine::times::LONG_HAND_OVER;
 use crate::wait::seen::{Answers, WaitSeen};
 
 /// The parts whose state closing reads.
@@ -56,8 +56,6 @@ pub(super) struct Outlook {
     pub(super) stake: Stake,
     is_confirmed: bool,
     is_last_holder: bool,
-    /// Whether another machine counts as alive, and none has confirmed.
-    lacks_other_machine: bool,
     /// Whether the node's last changes are on its disk.
     is_saved: bool,
     objections: Vec<String>,
@@ -119,7 +117,6 @@ impl Outlook {
             stake,
             is_confirmed,
             is_last_holder,
-            lacks_other_machine: missing_machines > 0,
             is_saved,
             objections,
             unreceived,
@@ -145,34 +142,20 @@ impl Outlook {
         view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let mut losses = self.losses(view, cx)?;
-        if losses.is_empty() && self.is_cut_off_with_writes(cx)? {
-            losses.push("no other machine answers, so only this one has its shared writes".into());
-        }
+        let losses = self.losses(view, cx)?;
         let warnings = Vec::from_iter(losses.iter().map(|it| format!("the node closes, but {it}")));
         let has_missed_cluster =
             !cx.phase.is_settled() && view.discovery.pending_seed(cx).is_some();
         let may_live_on = self.survivor.is_some() || has_missed_cluster;
-        let has_written = cx.host.read(|it| it.unexpired_write_count() > 0 || it.has_messages())?;
-        let is_loss = !warnings.is_empty() && may_live_on && has_written;
+        // A member that is only cut off still has its own writes.
+        let is_responsible = cx.host.query(|host, receipts| {
+            host.unexpired_write_count() > 0 || host.has_messages() || receipts.is_sole_heir(host)
+        })?;
+        let is_loss = !warnings.is_empty() && may_live_on && is_responsible;
         let loss = is_loss.then(|| Error::Unconfirmed(warnings.join("; ")));
         let unconfirmed =
             if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, loss, unconfirmed })
-    }
-
-    /// Whether other machines count as alive, but none answers or has this node's shared writes.
-    fn is_cut_off_with_writes(&self, cx: &Context) -> Result<bool, Error> {
-        let answers = |link: &Link| {
-            !link.ends.is_local() && link.received.is_some_and(|it| cx.now < it.last_at + HAND_OVER)
-        };
-        let is_cut_off = self.lacks_other_machine && !member_links(cx).any(answers);
-        if self.is_saved || !is_cut_off {
-            return Ok(false);
-        }
-        cx.host.query(|host, receipts| {
-            host.unexpired_write_count() > receipts.writes_on_other_machines(host)
-        })
     }
 
     /// Describes what may be lost if the node ends now.
