@@ -52,7 +52,7 @@ pub(super) struct ChannelPeer {
     pub(super) stage: StartStage,
     /// Whether it has opened the channel only to receive.
     pub(super) is_pulling: bool,
-    /// Whether it has opened the channel only to hand over its state, because it is going.
+    /// Whether it only hands over its state in this round, because it is going.
     pub(super) only_sends: bool,
     /// Whether it stays in the cluster, by its last message.
     pub(super) stays: bool,
@@ -151,12 +151,13 @@ impl Session {
             generation: message.sender.generation,
             stage: Extensions::stage(&message),
             is_pulling: message.pull,
-            only_sends: message.kind == Kind::Syn
-                && !message.pull
-                && !Extensions::accepts_channels(&message),
+            only_sends: false,
             stays: false,
         });
         peer.stays = Extensions::accepts_channels(&message);
+        if message.kind == Kind::Syn {
+            peer.only_sends = !message.pull && !peer.stays;
+        }
         terms.stream.is_pull |= peer.only_sends;
         let (mut answer, has_refused) =
             steps::take(around.host, around.members, &message, &terms, around.now);
