@@ -200,6 +200,17 @@ impl Discovery {
         !member.addresses.is_empty() && member.addresses.iter().all(is_refused)
     }
 
+    /// The addresses of a member at which a call may yet show that nothing listens. An exiting
+    /// process can still accept a connection.
+    pub(super) fn untried(&self, member: &RosterEntry) -> Vec<SocketAddr> {
+        let is_open = |at: &SocketAddr| match self.history.outcome(*at) {
+            None | Some(Outcome::Answered) => true,
+            Some(Outcome::Rejected) => self.history.failures(*at) <= MAX_RETRIES,
+            _ => false,
+        };
+        member.addresses.iter().copied().filter(is_open).collect()
+    }
+
     /// Whether no address is left to try now, and every call has succeeded or failed.
     pub(super) fn is_done(&self, cx: &Context) -> bool {
         self.next_at.is_some_and(|at| !at.is_zero())

@@ -138,6 +138,44 @@ fn end_a_cluster(seed: u64) {
 }
 
 #[test]
+fn the_last_node_closes_without_an_error_however_the_others_have_ended() {
+    with_seeds(20, |seed| {
+        let rng = &mut fastrand::Rng::with_seed(seed);
+        let mut cluster = Cluster::switched_off(1, rng.usize(3..8), seed);
+        for node in &mut cluster.nodes {
+            node.seeds.clear();
+            node.dir = (seed % 2 == 0).then(FakeDisk::default);
+        }
+        let mut all = Vec::from_iter(0..cluster.nodes.len());
+        let mut cluster = cluster.settle_with(all.clone());
+        rng.shuffle(&mut all);
+        let (last, others) = (all[0], &all[1..]);
+        cluster.set_flag(all[rng.usize(..all.len())], "flag");
+        cluster.advance_randomly(0..3_000, MS);
+        if rng.bool() {
+            cluster.exit(others[0]);
+            cluster.advance_randomly(0..1_000, MS);
+            cluster.nodes[others[0]].id = b"successor".to_vec();
+            cluster.start(others[0]);
+            cluster.advance_randomly(0..1_000, MS);
+        }
+        let mut closing = Vec::new();
+        for &at in others {
+            if rng.u8(..3) == 0 {
+                cluster.exit(at);
+            } else {
+                cluster.stop(at);
+                closing.push(at);
+            }
+            cluster.advance_randomly(0..2_000, MS / 1000);
+        }
+        cluster.wait_closed(&closing);
+        cluster.advance_randomly(0..3, [MS, 100 * MS, SECOND][rng.usize(..3)]);
+        assert_eq!(loss(&mut cluster, last), None);
+    });
+}
+
+#[test]
 fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
     with_seeds(15, |seed| {
         let mut cluster = machine(&[MEMBER, WRITER]);

@@ -205,6 +205,7 @@ impl Wait {
             // `seen` asks only peers that stay, so compare states with the leaving ones here.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
+        cx.out.extend(outlook.untried.iter().copied().map(Command::Redial));
         self.patience.observe(view.receipts, cx);
         if timeout.is_none() && outlook.stake >= Stake::Copies && self.patience.is_over(cx.now) {
             let has_losses = !outlook.losses(view, cx)?.is_empty();

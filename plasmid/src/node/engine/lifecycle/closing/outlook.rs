@@ -1,6 +1,7 @@
 //! Where a closing node stands: what it can expect of its peers, and what is at [`Stake`]. A peer
 //! *confirms* by answering that it holds this node's state.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status};
@@ -63,6 +64,8 @@ pub(super) struct Outlook {
     unreceived: u64,
     /// The name of a member that may still run.
     survivor: Option<String>,
+    /// The addresses of a failed member at which a call would show whether it has exited.
+    pub(super) untried: Vec<SocketAddr>,
 }
 
 impl Outlook {
@@ -76,7 +79,8 @@ impl Outlook {
         // Require at least one peer: `needed` is 0 if the last member waits for all others.
         let is_confirmed = confirmed >= seen.confirmations()?.needed.max(1);
         let is_last_holder = cx.host.query(|host, receipts| receipts.is_last_holder(host))?;
-        let survivor = survivor(view.discovery, cx)?;
+        let member = remaining_member(view.discovery, cx)?;
+        let survivor = survivor(member.as_deref(), view.discovery, cx)?;
         let unreceived = cx.host.query(|host, receipts| {
             let received = if view.search.is_over() { receipts.received_writes(host) } else { 0 };
             host.unexpired_write_count().saturating_sub(received)
@@ -86,6 +90,8 @@ impl Outlook {
         let is_returning = |link: &Link| link.rounds() == 0 && !cx.health.is_late(link.id);
         let is_alone = cx.host.read(plasmid_core::Host::others_alive)? == 0
             && !member_links(cx).any(is_returning);
+        let failed = member.and_then(|id| cx.roster.with_id(&id)).filter(|_| is_alone);
+        let untried = failed.map(|it| view.discovery.untried(it)).unwrap_or_default();
         let peers = if survivor.is_none() {
             let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
             // The peer may need this node's confirmation too, which a round gives to both ends.
@@ -94,6 +100,8 @@ impl Outlook {
                 !has_compared || unreceived > 0 || view.receipts.is_asking(link.id)
             };
             if timely.any(is_open) { PeerOutlook::Parting } else { PeerOutlook::Gone }
+        } else if !untried.is_empty() {
+            PeerOutlook::Silent
         } else if is_confirmed || unanswered.is_empty() && !objections.is_empty() || is_alone {
             if missing_machines > 0 { PeerOutlook::AnsweredNearby } else { PeerOutlook::Answered }
         } else {
@@ -121,6 +129,7 @@ impl Outlook {
             objections,
             unreceived,
             survivor,
+            untried,
         })
     }
 
@@ -205,21 +214,29 @@ fn has_own_keys(host: &plasmid_core::Host) -> bool {
     host.participant(host.id()).is_some_and(|own| !own.is_empty())
 }
 
-/// Names a member that may still run. Without one, the cluster ends with this node.
-fn survivor(discovery: &Discovery, cx: &Context) -> Result<Option<String>, Error> {
+/// Returns the id of a member that has not left or stopped, and is not known to have exited.
+fn remaining_member(discovery: &Discovery, cx: &Context) -> Result<Option<Vec<u8>>, Error> {
     let has_ended = |id: &[u8]| {
         cx.roster.with_id(id).is_some_and(|it| discovery.is_refused_by(it))
             && !cx.links.linked().contains(id)
     };
-    let member = cx.host.read(|host| {
+    cx.host.read(|host| {
         let member = host.view().participants().into_iter().find(|one| {
             let is_present =
                 one.status() == Status::Present && one.member_state() != MemberState::Stopped;
             one.id() != host.id() && is_present && !has_ended(one.id())
         });
-        member.map(|member| format!("'{}'", member.id().escape_ascii()))
-    })?;
-    let member = member.or(newcomer(cx)?);
+        member.map(|member| member.id().to_vec())
+    })
+}
+
+/// Names a process that may still run. Without one, the cluster ends with this node.
+fn survivor(
+    member: Option<&[u8]>,
+    discovery: &Discovery,
+    cx: &Context,
+) -> Result<Option<String>, Error> {
+    let member = member.map(|id| format!("'{}'", id.escape_ascii())).or(newcomer(cx)?);
     Ok(member.or_else(|| Some(format!("port {} of this machine", discovery.silent_port()?))))
 }
 
