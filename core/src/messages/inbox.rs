@@ -258,13 +258,17 @@ impl Inbox {
     }
 
     fn tell_peers(&mut self, view: &mut View, id: &[u8], sender: MessageSender, kept_ms: u64) {
-        let MessageSender { origin, clock, is_delivered, .. } = sender;
-        let last = OmittedMessages { origin, stamp: self.positions.of(origin).last, version: 0 };
-        if last.stamp.number > 0 {
-            let is_needed = !is_delivered;
-            let until_us = view.moment().uptime_us + 2000 * kept_ms;
-            remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
+        let MessageSender { origin, clock, is_delivered, stamped, .. } = sender;
+        if stamped == 0 {
+            return;
         }
+        // A map gets its marker with the first message, even if this host has never had that one.
+        let now = view.moment();
+        let first = MessageStamp { generation: 0, number: 1, sent_us: clock.read(now).now_us };
+        let stamp = first.max(self.positions.of(origin).last);
+        let last = OmittedMessages { origin, stamp, version: 0 };
+        let until_us = now.uptime_us + 2000 * kept_ms;
+        remember(view, Gone { id: id.into(), clock, last, is_needed: !is_delivered, until_us });
     }
 
     /// Handles a peer's report that a map with messages up to `last` is gone. If this host has

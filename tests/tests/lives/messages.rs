@@ -124,6 +124,20 @@ fn a_loss_after_a_gap_is_another_gap() {
     lives::settle(world, 0);
 }
 
+/// The file of `b` has the map of `a`, but not the message. Then a new process replaces that map.
+#[test]
+fn a_carrier_that_has_restarted_tells_of_a_replaced_sender() {
+    let world = &mut cluster(Deliveries::default(), 2, |spec| spec.storage = Storage::Durable);
+    lives::join(world, 1);
+    messages::broadcast(world, 0);
+    lives::meet(world, 0, 1);
+    (0..5).for_each(|_| world.advance(10_000));
+    lives::wipe(world, 0);
+    steps::close(world, 1);
+    lives::meet(world, 0, 1);
+    lives::settle(world, 0);
+}
+
 #[test]
 fn a_restart_with_a_file_keeps_the_messages() {
     let checker = Deliveries::without_gaps();
