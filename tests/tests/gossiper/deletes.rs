@@ -42,38 +42,45 @@ fn replace(net: &mut Cluster, at: usize, config: &Config) {
 
 search!(a_deploy_brings_no_deleted_key_back, quick: 4, long: 40);
 fn a_deploy_brings_no_deleted_key_back(runs: u64) {
-    seeds(runs, |seed| {
-        let rng = &mut Rng::with_seed(seed);
-        let remembered = rng.usize(4..1_000);
-        let config = Config { remembered, ..Config::default() };
-        let net = &mut cluster_with(seed, MEMBERS + 1, &config, |_| {});
-        net.delay_ms = (5, rng.u64(5..60));
-        let keys = Vec::from_iter((0..rng.usize(1..900)).map(|key| format!("session/{key}")));
-        keys.iter().for_each(|key| share(net, rng.usize(..MEMBERS), key, b"valid"));
-        net.until(30_000, |it| it.host.view().shared_len() == keys.len()).expect("the keys");
+    seeds(runs, deploy);
+}
 
-        net.loss = Box::new(|from, to| f64::from(from == AWAY || to == AWAY));
-        for key in &keys {
-            let host = &mut net.processes[rng.usize(..MEMBERS)].host;
-            host.delete_shared(key.as_bytes()).expect("a delete");
-        }
-        (0..MEMBERS).for_each(|at| replace(net, at, &config));
-        for key in (0..=remembered).map(name) {
-            net.run(1);
-            let host = &mut net.processes[0].host;
-            host.set_shared(&key, b"", None).expect("a write");
-            host.delete_shared(&key).expect("a delete");
-        }
-        net.run(10_000);
+#[test]
+fn a_leaver_that_forgets_its_deletes_during_the_hand_over_brings_no_key_back() {
+    deploy(1_598_371_138);
+}
 
-        net.loss = Box::new(|_, _| 0.0);
-        net.run(60_000);
-        for (at, member) in net.processes.iter().enumerate() {
-            let back =
-                keys.iter().filter(|key| member.host.view().get_shared(key.as_bytes()).is_some());
-            assert_eq!(back.count(), 0, "deleted keys are back at {at}");
-        }
-    });
+fn deploy(seed: u64) {
+    let rng = &mut Rng::with_seed(seed);
+    let remembered = rng.usize(4..1_000);
+    let config = Config { remembered, ..Config::default() };
+    let net = &mut cluster_with(seed, MEMBERS + 1, &config, |_| {});
+    net.delay_ms = (5, rng.u64(5..60));
+    let keys = Vec::from_iter((0..rng.usize(1..900)).map(|key| format!("session/{key}")));
+    keys.iter().for_each(|key| share(net, rng.usize(..MEMBERS), key, b"valid"));
+    net.until(30_000, |it| it.host.view().shared_len() == keys.len()).expect("the keys");
+
+    net.loss = Box::new(|from, to| f64::from(from == AWAY || to == AWAY));
+    for key in &keys {
+        let host = &mut net.processes[rng.usize(..MEMBERS)].host;
+        host.delete_shared(key.as_bytes()).expect("a delete");
+    }
+    (0..MEMBERS).for_each(|at| replace(net, at, &config));
+    for key in (0..=remembered).map(name) {
+        net.run(1);
+        let host = &mut net.processes[0].host;
+        host.set_shared(&key, b"", None).expect("a write");
+        host.delete_shared(&key).expect("a delete");
+    }
+    net.run(10_000);
+
+    net.loss = Box::new(|_, _| 0.0);
+    net.run(60_000);
+    for (at, member) in net.processes.iter().enumerate() {
+        let back =
+            keys.iter().filter(|key| member.host.view().get_shared(key.as_bytes()).is_some());
+        assert_eq!(back.count(), 0, "deleted keys are back at {at}");
+    }
 }
 
 #[test]
