@@ -1,15 +1,18 @@
 //! The completeness of rounds on streams.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::Status;
 
 use crate::craft::EVICTED;
 use crate::world::host::{own, position};
-use crate::world::{Checker, Event, World};
+use crate::world::{Call, Checker, Event, World};
 
 /// The (generation, version) of copies, by participant id.
 type Positions = BTreeMap<Vec<u8>, (u64, u64)>;
+
+/// Keys, each with a value.
+type Pairs = BTreeSet<(Vec<u8>, Vec<u8>)>;
 
 /// Checks that a round on a stream delivers everything that the peer had when the round started.
 /// This holds only if no limit refuses updates.
@@ -21,6 +24,8 @@ pub struct CompleteRounds {
     expected: BTreeMap<(u64, usize), Positions>,
     /// The newest stream, unless a call, a datagram or a restart has occurred since it was opened.
     undisturbed: Option<u64>,
+    /// All that was written with a TTL.
+    expiring: Pairs,
 }
 
 impl Checker for CompleteRounds {
@@ -30,6 +35,9 @@ impl Checker for CompleteRounds {
             let highest =
                 self.compactions.entry((view.id().into(), view.generation())).or_default();
             *highest = own(&view).gc_version().max(*highest);
+        }
+        if let Event::Calling(Call::Set(key, value, Some(_))) = event {
+            self.expiring.insert((key.clone(), value.clone()));
         }
         match event {
             Event::Connected(stream, peer) => {
@@ -41,7 +49,8 @@ impl Checker for CompleteRounds {
                 for (id, expected) in &self.expected[&(stream, at)] {
                     // The owner may have compacted its map or restarted during the round.
                     if sendable.get(id).is_some_and(|now| now.0 == expected.0) {
-                        check_copy(world, at, id, *expected, self.undisturbed == Some(stream));
+                        let is_undisturbed = self.undisturbed == Some(stream);
+                        check_copy(world, at, id, *expected, is_undisturbed, &self.expiring);
                     }
                 }
                 self.expected.insert((stream, at), sendable);
@@ -70,7 +79,14 @@ impl CompleteRounds {
     }
 }
 
-fn check_copy(world: &World, at: usize, id: &[u8], expected: (u64, u64), is_undisturbed: bool) {
+fn check_copy(
+    world: &World,
+    at: usize,
+    id: &[u8],
+    expected: (u64, u64),
+    is_undisturbed: bool,
+    expiring: &Pairs,
+) {
     let view = world.view(at);
     if id == view.id() {
         return;
@@ -87,6 +103,12 @@ fn check_copy(world: &World, at: usize, id: &[u8], expected: (u64, u64), is_undi
     // A copy that is behind its owner can still contain deleted values.
     if is_undisturbed && position(own(&owner)) == expected && copy.status() == Status::Present {
         assert!(copy.gc_version() >= own(&owner).gc_version(), "{copy:?} has not caught up");
-        assert!(copy.entries() == own(&owner).entries(), "{copy:?} differs from its owner");
+        // A TTL can end at the reader before the owner ticks. `host/lifetimes.rs` checks that time.
+        let mut owned = own(&owner).entries();
+        owned.retain(|it| {
+            let pair = (it.key.to_vec(), it.value.unwrap_or_default().to_vec());
+            copy.get(it.key).is_some() || !expiring.contains(&pair)
+        });
+        assert!(copy.entries() == owned, "{copy:?} differs from its owner");
     }
 }
