@@ -355,17 +355,13 @@ impl Disk for FileDisk {
             return Err(io::Error::new(io::ErrorKind::NotFound, "its directory has moved"));
         }
         self.spare_foreign_file()?;
-        let mut rights = Rights::Like(&self.path);
         if self.fs.stat(&self.path).is_err()
             && let Some(directory) = self.path.parent()
         {
             // The directory can be new too. A power cut would then take the file along.
             self.lock.sync_names_above(directory)?;
-            // A removed file takes its permissions along, and its contents may be confidential.
-            if self.sample.is_written() {
-                rights = Rights::PrivateIn(directory);
-            }
         }
+        let rights = Rights::Like(&self.path);
         let file = create_anew(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), rights)?;
         let sample = FileSample::new(&file)?;
         self.new = Some((file, sample));

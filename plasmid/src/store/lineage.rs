@@ -48,10 +48,6 @@ impl FileSample {
         Some(FileSample { parts: [*bytes.first_chunk()?, *last.first_chunk()?], at, ..self })
     }
 
-    pub(super) fn is_written(&self) -> bool {
-        self.parts[0] != [0; SAMPLE_LEN]
-    }
-
     /// Whether `file` starts as the sampled one. Each host begins its files with other bytes.
     pub(super) fn has_start_of(&self, file: &File) -> io::Result<bool> {
         has_part(file, 0, self.parts[0])

@@ -155,7 +155,7 @@ pub(crate) enum Rights<'a> {
     PrivateIn(&'a Path),
     /// It has the usual permissions, and the owner of this file if that exists.
     OwnerOf(&'a Path),
-    /// It has the owner and the permissions of this file, if that exists.
+    /// It has the owner and the permissions of this file. Without that file, it is private.
     Like(&'a Path),
 }
 

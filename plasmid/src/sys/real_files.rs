@@ -31,7 +31,7 @@ impl FileSystem for RealFiles {
         | Rights::Like(model_path)) = rights;
         let model = metadata_if_any(model_path)?;
         let mut options = fs::File::options();
-        if model.is_some() && !matches!(rights, Rights::OwnerOf(_)) {
+        if !matches!(rights, Rights::OwnerOf(_)) {
             files::make_private(&mut options);
         }
         let file = options.read(true).write(true).create_new(true).open(path)?;

@@ -141,6 +141,15 @@ fn a_new_file_has_the_permissions_of_the_old_one() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn a_new_file_is_private() {
+    use std::os::unix::fs::PermissionsExt as _;
+    let dir = TempDir::new("private");
+    write(&dir.file());
+    assert_eq!(fs::metadata(dir.file()).expect("a file").permissions().mode() & 0o777, 0o600);
+}
+
 #[test]
 fn a_foreign_damaged_or_newer_file_is_refused_and_not_changed() {
     let dir = TempDir::new("foreign");
