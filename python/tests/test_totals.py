@@ -111,20 +111,16 @@ def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:
         storage.incr("key", 0)
 
 
-def test_at_the_limit_a_process_counts_new_clients_alone(
-    cluster: str, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_at_the_limit_only_new_clients_fail(cluster: str) -> None:
     storage = PlasmidStorage(f"plasmid://{cluster}", keys_per_participant=8)
-    limiter, limit = FixedWindowRateLimiter(storage), parse("3/day")
-    for _ in range(2):
-        assert all(limiter.hit(limit, str(client)) for client in range(20))
-    assert caplog.text.count("limits new clients alone") == 1
-    assert DAY - 600 < limiter.get_window_stats(limit, "19").reset_time - time.time() <= DAY
-    # The count of the last client goes on in the room that this frees.
+    limiter, limit = FixedWindowRateLimiter(storage), parse("2/day")
+    assert all(limiter.hit(limit, str(client)) for client in range(7))
+    with pytest.raises(plasmid.LimitError, match="keys_per_participant"):
+        limiter.hit(limit, "new")
+    assert [limiter.hit(limit, "1") for _ in range(2)] == [True, False]
     limiter.clear(limit, "0")
-    for client in "1", "19", "18":
-        assert [limiter.hit(limit, client) for _ in range(2)] == [True, False]
-    assert (storage.reset(), storage.get(limit.key_for("18"))) == (19, 0)
+    assert limiter.hit(limit, "new")
+    assert (storage.reset(), storage.get(limit.key_for("1"))) == (7, 0)
     storage.close()
 
 
