@@ -64,16 +64,9 @@ impl<'a> Details<'a> {
     }
 
     /// An unknown field can be a typing error, such as `ttl` for `ttl_ms`.
-    pub(super) fn warn_of_unknown(
-        &self,
-        known: &[&str],
-        advice: &str,
-        place: &'a str,
-        sink: &mut Sink<'a>,
-    ) {
-        for name in self.unknown(known) {
-            sink.warn_once(place, format!("the unknown field `{name}` is ignored{advice}"));
-        }
+    pub(super) fn refuse_unknown(&self, known: &[&str], advice: &str) -> Result<(), String> {
+        let unknown = self.unknown(known).next();
+        unknown.map_or(Ok(()), |name| Err(format!("unknown field `{name}`: {advice}")))
     }
 
     pub(super) fn entry(&self, name: Vec<u8>, keeps_types: bool) -> Result<Entry, String> {
@@ -121,11 +114,7 @@ pub(super) fn parse_object<'a>(
         let key = bytes_of(name).map_err(here)?;
         let entry = if is_object(value) {
             let details = Details::of(value).map_err(here)?;
-            let has_value = details.has("value") || details.has("value_base64");
-            if !has_value && let Some(unknown) = details.unknown(&[]).next() {
-                return Err(here(format!("unknown field `{unknown}`: {ADVICE}")));
-            }
-            details.warn_of_unknown(&[], ": add --nested for nested settings", name.get(), sink);
+            details.refuse_unknown(&[], ADVICE).map_err(here)?;
             details.entry(key, how.keep_types)
         } else {
             check_key(&key).and_then(|()| plain(key, value, how.keep_types))

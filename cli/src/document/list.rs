@@ -29,7 +29,7 @@ pub(super) fn parse<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<
     let mut origins = Vec::new();
     for (place, _) in fields(text)? {
         let Item { details, entry, origin } = item(place).map_err(|cause| (place.get(), cause))?;
-        details.warn_of_unknown(&FIELDS, "", place.get(), sink);
+        details.refuse_unknown(&FIELDS, "remove it").map_err(|cause| (place.get(), cause))?;
         sink.add(place.get(), entry)?;
         origins.push((place.get(), origin));
     }

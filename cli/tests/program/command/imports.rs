@@ -72,9 +72,6 @@ fn a_doubtful_reading_gets_a_warning() {
         ("a=x#y #z", "x#y", "a # without a space before it stays"),
         ("a=x$B", "x$B", "a variable is stored as it is written"),
         ("a=\"$1\"", "$1", "a variable is stored as it is written"),
-        (r#"{"a": {"value": 1, "ttl": 5}}"#, "1", "the unknown field `ttl` is ignored"),
-        (r#"{"a": {"value": 3, "end_ms": "x"}}"#, "3", "the unknown field `end_ms` is ignored"),
-        (r#"[{"key": "a", "value": 2, "by": 5}]"#, "2", "the unknown field `by` is ignored"),
         (r#"[{"key":"a","value":"b24="}]"#, "b24=", "if they are base64 from Consul"),
         (r#"[{"key": "a", "value": "true"}]"#, "true", "if they are base64 from Consul"),
     ] {
@@ -95,6 +92,8 @@ fn other_input_gets_its_line_and_its_cause() {
         ("A=1\nB='it's'", "text follows the closing quote"),
         ("{\"a/b\": 1, \"a\": {\n\"b\": 2}}", "the key 'a/b' is in line 1 too"),
         ("{\"a\": {\"value\": 1},\n\"db\": {\"port\": 2}}", "unknown field `port`"),
+        ("{\n\"a\": {\"value\": 1, \"ttl\": 5}}", "unknown field `ttl`"),
+        ("[\n{\"key\": \"a\", \"value\": 2, \"by\": 5}]", "unknown field `by`"),
         ("{\n\"a\": NaN}", "expected value: JSON cannot continue with 'NaN}'"),
         ("[\n{\"key\": \"a\", \"flags\": 4, \"value\": \"\"}]", "a key cannot keep the flags 4"),
         ("[\n{\"key\": \"a\", \"flags\": null, \"value\": \"\"}]", "the field `flags` must"),
