@@ -27,8 +27,8 @@ impl FromPyObject<'_, '_> for Version {
     }
 }
 
-/// Warns if `version` cannot be the result of a write: it is a literal, or no write has it.
-fn warn_if_seconds(py: Python<'_>, host: &Host, version: u64) -> PyResult<()> {
+/// Fails if `version` cannot be the result of a write: it is a literal, or no write has it.
+fn refuse_seconds(py: Python<'_>, host: &Host, version: u64) -> PyResult<()> {
     const MAX_LIKELY_SECONDS: u64 = 3600;
     if version > MAX_LIKELY_SECONDS {
         return Ok(());
@@ -39,11 +39,10 @@ fn warn_if_seconds(py: Python<'_>, host: &Host, version: u64) -> PyResult<()> {
     })?;
     let module = py.import("plasmid._arguments")?;
     if !is_written || module.call_method1("is_literal", (version,))?.is_truthy()? {
-        let text = format!(
-            "wait_seen({version}) waits for version {version}, without a time limit: to wait for \
+        return Err(PyTypeError::new_err(format!(
+            "the first argument of wait_seen is the version that a write has returned: to wait for \
              all writes for at most {version} seconds, pass timeout={version}"
-        );
-        host.host.warn_about(py, "seconds as a version", &text);
+        )));
     }
     Ok(())
 }
@@ -82,7 +81,7 @@ impl Receipt {
             && peers.is_none()
             && let Some(Version(version)) = version
         {
-            warn_if_seconds(py, host, version)?;
+            refuse_seconds(py, host, version)?;
         }
         let quorum = peers.map_or_else(Quorum::default, |peers| peers.0).machines(machines.0);
         let version = version.map(|version| version.0);

@@ -1,7 +1,5 @@
 """The calls that adapters for frameworks need, and the errors for their first mistakes."""
 
-import asyncio
-
 import pytest
 from common import exchange
 
@@ -58,8 +56,7 @@ def test_a_host_says_that_its_clock_keeps_it_from_learning(
     assert "host 'a': this host learns nothing from its peers, because its clock" in caplog.text
 
 
-@pytest.mark.parametrize("slip", ["literal", "literal in asyncio", "unwritten"])
-async def test_seconds_are_no_version(slip: str, caplog: pytest.LogCaptureFixture) -> None:
+async def test_seconds_are_no_version() -> None:
     host, peer = plasmid.Host("a"), plasmid.Host("b")
     first = host.set("k", 1)
     host["k"] = peer["k"] = 2
@@ -71,15 +68,10 @@ async def test_seconds_are_no_version(slip: str, caplog: pytest.LogCaptureFixtur
     host.wait_seen(version=1)
     host.wait_seen(first or 1)
     await plasmid.aio.wait_seen(host, first)
-    assert caplog.messages == []
 
-    if slip == "literal":
+    with pytest.raises(TypeError, match=r"seconds, pass timeout=1$"):
         host.wait_seen(1)
-    elif slip == "literal in asyncio":
+    with pytest.raises(TypeError, match=r"seconds, pass timeout=1$"):
         await plasmid.aio.wait_seen(host, 1)
-    else:
-        with pytest.raises(TimeoutError):
-            async with asyncio.timeout(0):
-                await plasmid.aio.wait_seen(host, first + 29)
-    [warning] = caplog.messages
-    assert "seconds, pass timeout=" in warning
+    with pytest.raises(TypeError, match=r"seconds, pass timeout=30$"):
+        await plasmid.aio.wait_seen(host, first + 29)
