@@ -49,6 +49,7 @@ static void report(plasmid_host *host, unsigned written, const char *peer) {
 
 int main(int argc, char **argv) {
   if (argc < 3) return fprintf(stderr, "usage: paced PORT PEER_PORT...\n"), 2;
+  // Any other address needs the option `secrets`, as in udp.c.
   struct sockaddr_in own = loopback(argv[1]), peer;
   struct pollfd udp = {socket(AF_INET, SOCK_DGRAM, 0), POLLIN, 0};
   if (bind(udp.fd, (struct sockaddr *)&own, sizeof own)) return perror("paced"), 1;

@@ -6,6 +6,7 @@ import modulefinder
 import os
 import pydoc
 import re
+import subprocess
 import sys
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +15,7 @@ from socket import SOCK_DGRAM, socket
 from typing import Any
 
 import pytest
-from common import ROOT, Program, run_python, wait_until
+from common import ROOT, TIMEOUT, Program, run_python, wait_until
 
 import plasmid
 import plasmid.aio
@@ -72,12 +73,23 @@ def test_the_gossipers_print_what_the_page_shows() -> None:
             seed, port = sorted(str(udp.getsockname()[1]) for udp in (one, other))
         ports = {"9001": seed, "9002": port}
         expected = re.sub("900[12]", lambda found: ports[found[0]], shown)
-        own_code = code.replace("9001", seed)
-        with Program(own_code, seed) as first, Program(own_code, port) as second:
+        ip, address = "127.0.0.1", f"127.0.0.1:{seed}"
+        with Program(code, ip, seed, address) as first, Program(code, ip, port, address) as second:
             return first.read_line() == second.read_line() == expected
 
     # On a busy machine, one program can end before the other has started.
     wait_until(both_print_it)
+
+
+@pytest.mark.parametrize("line", ["hello_udp.py 0.0.0.0 0", "udp.py 0.0.0.0:0"])
+@pytest.mark.parametrize("secrets", ["", " ,"])
+def test_a_gossiper_beyond_loopback_needs_a_secret(line: str, secrets: str) -> None:
+    name, *address = line.split()
+    command = [sys.executable, str(ROOT / "examples" / name), *address, "127.0.0.1:9"]
+    env = os.environ | {"PLASMID_SECRETS": secrets}
+    result = subprocess.run(command, env=env, capture_output=True, text=True, timeout=TIMEOUT)
+    assert result.returncode == 1
+    assert "secret" in result.stderr.lower()
 
 
 def test_the_readme_runs(cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
