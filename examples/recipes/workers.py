@@ -9,7 +9,7 @@ class Workers:
     def __init__(self) -> None:
         self.node = plasmid.Node.from_env("shop")
         self.node.wait_ready(timeout=20)  # until then, this worker would own everything
-        self.node["worker"] = True
+        self.node["worker"] = "yes"
         self.workers, self.users = self.node.live("worker"), self.node.live("online/")
 
     def connect(self, user: str) -> None:

@@ -77,7 +77,7 @@ impl FromPyObject<'_, '_> for Key {
     }
 }
 
-/// A value: any type that [`Key`] accepts, or a `float` or a `bool` as text.
+/// A value: any type that [`Key`] accepts, or a `float` as text.
 pub(crate) struct Value(pub(crate) Key);
 
 impl Deref for Value {
@@ -101,16 +101,14 @@ impl FromPyObject<'_, '_> for Value {
         if object.is_instance_of::<PyFloat>() {
             return number::<PyFloat>(&object).map(Value);
         }
-        if let Ok(value) = object.cast::<PyBool>() {
-            let text: &[u8] = if value.is_true() { b"true" } else { b"false" };
-            return Ok(Value(Key::Bytes(Bytes::Copied(text.to_vec()))));
-        }
         let hint = if object.is_none() {
             ": to delete a key, call delete(key)"
+        } else if object.is_instance_of::<PyBool>() {
+            ": it would come back as text, which is always true. Use encoding='json'"
         } else {
             ": convert it to text, as with json.dumps() or str(), or use encoding='json'"
         };
-        Err(type_error_with_hint(&object, "str, bytes, int, float or bool", hint))
+        Err(type_error_with_hint(&object, "str, bytes, int or float", hint))
     }
 }
 

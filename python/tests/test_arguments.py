@@ -90,17 +90,23 @@ class Real(float):
         (float("inf"), "inf"),
         (float("nan"), "nan"),
         (Real(0.5), "0.5"),
-        (True, "true"),
-        (False, "false"),
     ],
 )
-def test_values_can_also_be_empty_or_floats_or_bools(given: Any, expected: str) -> None:
+def test_values_can_also_be_empty_or_floats(given: Any, expected: str) -> None:
     host = plasmid.Host("a")
     host["k"] = given
     assert host["k"] == expected
     with host.batch() as batch:
         batch.set("l", given)
     assert host["l"] == expected
+
+
+@pytest.mark.parametrize("encoding", ["utf8", "bytes"])
+def test_only_json_takes_a_bool(encoding: Any) -> None:
+    host = plasmid.Host("a", encoding=encoding)
+    for write in host.set, host.shared.set, host.shared.setdefault, host.broadcast:
+        with pytest.raises(TypeError, match=r"not bool: .* Use encoding='json'"):
+            write("sale", False)
 
 
 def test_a_program_can_change_its_buffers_after_a_call() -> None:

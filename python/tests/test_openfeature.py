@@ -78,7 +78,7 @@ def test_a_provider_emits_nothing_after_its_shutdown(
 @pytest.mark.parametrize("encoding", ["utf8", "bytes"])
 def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None:
     host = plasmid.Host("a", encoding=encoding)
-    host.shared.update({"json": '"dark"', "plain": "dark", "on": True, "number": 3})
+    host.shared.update({"json": '"dark"', "plain": "dark", "on": "true", "number": 3})
     provider = Provider(host, "")
     texts = [
         provider.resolve_string_details(name, "").value for name in ("json", "plain", "number")

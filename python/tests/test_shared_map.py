@@ -20,7 +20,7 @@ def test_the_shared_map_is_a_mutable_mapping() -> None:
     assert isinstance(shared, MutableMapping)
     assert not shared
     shared["l"] = 2
-    shared["k"] = True
+    shared["k"] = "true"
     assert shared
     assert len(shared) == 2
     assert list(shared) == list(shared.keys()) == ["k", "l"]

@@ -114,7 +114,7 @@ def a_host() -> None:
     assert_type(host.room_needed + host.conflicts + host.skipped + host.forgotten, int)
     host["key"] = "value"
     host["key"] = 1.5
-    host["key"] = True
+    host["key"] = 0.5
     host["key"] = None  # type: ignore[assignment]
     host.receive("text")  # type: ignore[arg-type]
     del host["key"]
@@ -167,7 +167,7 @@ def shared_map(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
     assert_type(shared, plasmid.SharedMap)
     mapping: MutableMapping[str, str] = shared
     shared["flag"] = "on"
-    shared["flag"] = True
+    shared["flag"] = 0.5
     shared["flag"] = None  # type: ignore[assignment]
     shared.set("flag", {})  # type: ignore[arg-type]
     shared.set("flag", "on", ttl_ms=1.0)  # type: ignore[arg-type]
@@ -184,7 +184,7 @@ def shared_map(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
     assert_type(shared.refusals, int)
     assert_type(shared.last_refusal, str | None)
     shared.update({"flag": 1})
-    shared.update({b"flag": True}, other="v")
+    shared.update({b"flag": 0.5}, other="v")
     shared.update([("flag", 1.5)])
     shared.update(mapping)
     shared.update(["flag"])  # type: ignore[list-item]

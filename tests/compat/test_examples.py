@@ -17,7 +17,7 @@ from releases import BUILT, CARGO_SETTINGS, RELEASE
 import plasmid
 
 # The examples that an upgrade step breaks, each with the words of that step in CHANGELOG.md.
-BROKEN: dict[str, str] = {}
+BROKEN: dict[str, str] = {"guide/own_keys.py": "Write booleans with the encoding"}
 
 AGREEMENT = "a knows that b's shape is round\nb knows that a's color is red\n"
 
