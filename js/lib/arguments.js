@@ -4,7 +4,7 @@
 const { isSharedArrayBuffer, isUint8Array } = require('node:util').types
 const { argumentError } = require('./errors.js')
 const { native } = require('./native.js')
-const { warnOfUnknown } = require('./unknown.js')
+const { refuseUnknown } = require('./unknown.js')
 
 /**
  * Check that `typeof given` is `type`.
@@ -62,7 +62,7 @@ function checkSecrets(given) {
  * silently ignore the id. Warns about unknown options.
  * @template {object} T
  * @param {T} given
- * @param {string[]} [known] The options of the call. Without them, the caller must warn.
+ * @param {string[]} [known] The options of the call. Without them, the caller must check them.
  */
 function checkOptions(given, known) {
   if (typeName(given) !== 'object') {
@@ -74,7 +74,7 @@ function checkOptions(given, known) {
     }
     throw argumentError(TypeError, text)
   }
-  if (known) warnOfUnknown(given, known)
+  if (known) refuseUnknown(given, known)
   return given
 }
 

@@ -2,6 +2,7 @@
 // Converts stored values to JavaScript values. Peers can write any bytes, so this never throws.
 
 const { inspect } = require('node:util')
+const { parse } = require('./json.js')
 const { native } = require('./native.js')
 
 /** @import { Handle } from './handle.js' */
@@ -15,7 +16,7 @@ const { native } = require('./native.js')
 function parseJson(handle, item) {
   try {
     if (typeof item.value !== 'string') throw new SyntaxError('the value is not UTF-8')
-    item.value = JSON.parse(item.value)
+    item.value = parse(item.value)
   } catch (error) {
     Object.assign(item, { raw: Buffer.from(item.value), error })
     if (native.mayWarn(handle.host, 'invalid JSON')) {

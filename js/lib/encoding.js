@@ -4,6 +4,7 @@
 const { isUint8Array } = require('node:util').types
 const { checkBytes, typeName, wrongType } = require('./arguments.js')
 const { argumentError } = require('./errors.js')
+const { stringify } = require('./json.js')
 
 /**
  * An id or a key: text, bytes, or a number, which is stored as text.
@@ -35,7 +36,7 @@ const { argumentError } = require('./errors.js')
 /**
  * The type of the values that a host with encoding `E` accepts.
  * @template {Encoding} E
- * @typedef {E extends 'json' ? {} | null : Word | boolean} Input
+ * @typedef {E extends 'json' ? {} | null : Word} Input
  */
 
 /**
@@ -82,18 +83,15 @@ function encodeOptionalName(given) {
  * @returns {string | Uint8Array}
  */
 function encode(given, encoding) {
-  if (isUint8Array(given)) return checkBytes('a value', given)
-  if (encoding === 'json') {
-    const text = JSON.stringify(given)
-    if (text !== undefined) return text
-  } else if (typeof given === 'string') {
-    return given
-  } else if (['number', 'bigint', 'boolean'].includes(typeof given)) {
-    return String(given)
+  if (encoding === 'json' && given !== undefined) return stringify(given)
+  if (typeof given === 'string') {
+    if (given.isWellFormed()) return given
+    throw argumentError(RangeError, 'a value has a lone surrogate: call toWellFormed() on it')
   }
-  let hint = "use the encoding 'json' for objects"
+  if (isUint8Array(given)) return checkBytes('a value', given)
+  if (typeof given === 'number' || typeof given === 'bigint') return String(given)
+  let hint = "use the encoding 'json' for booleans and objects"
   if (given === undefined) hint = 'to delete a key, call delete(key)'
-  else if (encoding === 'json') hint = 'JSON cannot represent it'
   throw argumentError(TypeError, `${typeName(given)} cannot be a value: ${hint}`)
 }
 

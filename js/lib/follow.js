@@ -6,6 +6,7 @@ const { checkEncoding, encodeName } = require('./encoding.js')
 const { PlasmidError, throwIfAborted } = require('./errors.js')
 const { readFollower } = require('./follow-changes.js')
 const { Link } = require('./follow-link.js')
+const { parse } = require('./json.js')
 const { native, toBuffer } = require('./native.js')
 const { News } = require('./news.js')
 const { warnOfUnknownEvent } = require('./unknown.js')
@@ -242,7 +243,7 @@ class Follower extends EventEmitter {
     if (encoding !== 'json') return { kind: 'set', key, value }
     try {
       if (typeof value !== 'string') throw new SyntaxError('the value is not UTF-8')
-      return { kind: 'set', key, value: JSON.parse(value) }
+      return { kind: 'set', key, value: parse(value) }
     } catch (error) {
       const name = JSON.stringify(String(key))
       this.#warn('JSON', `the value of ${name} is not JSON, so it is returned as text or bytes`)

@@ -61,7 +61,7 @@ class Host extends Maps {
 
   /**
    * @param {Word} [id] The id of this participant, unique in the cluster. Default: a random one.
-   * @param {import('./options.js').HostOptions<E>} [options] Unknown options get a warning.
+   * @param {import('./options.js').HostOptions<E>} [options]
    */
   constructor(id = randomUUID(), options = {}) {
     // `Node` and `restore` pass the handle of an open host in place of the id.

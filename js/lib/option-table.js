@@ -5,7 +5,7 @@ const { checkSecrets, checkStrings, checkType } = require('./arguments.js')
 const { encodeName } = require('./encoding.js')
 const { argumentError } = require('./errors.js')
 const { native } = require('./native.js')
-const { warnOfUnknown } = require('./unknown.js')
+const { refuseUnknown } = require('./unknown.js')
 
 /**
  * @typedef {object} Option
@@ -59,7 +59,7 @@ function translateOptions(scope, given, own, fixed) {
     else if (value !== undefined) translated[option.libraryName] = checkValue(option, name, value)
   }
   const suggested = options.filter(({ scopes }) => !scopes.includes('tests'))
-  warnOfUnknown(others, [...own, ...suggested.map(({ name }) => name)])
+  refuseUnknown(others, [...own, ...suggested.map(({ name }) => name)])
   return translated
 }
 

@@ -8,7 +8,7 @@ const { Handle } = require('./handle.js')
 const { native } = require('./native.js')
 const { translateOptions } = require('./option-table.js')
 const { DurableState, LocalState } = require('./state.js')
-const { warnOfUnknown } = require('./unknown.js')
+const { refuseUnknown } = require('./unknown.js')
 
 /** @import { Encoding, Word } from './encoding.js' */
 /** @import { CommonOptions } from './generated.js' */
@@ -100,7 +100,7 @@ function nodeSettings(cluster, options) {
   if (typeof options.seed === 'string' || Array.isArray(options.seed)) {
     throw argumentError(RangeError, 'a node has no option seed: pass seeds: [address]')
   }
-  if (options.cluster !== cluster) warnOfUnknown({ cluster: options.cluster }, [])
+  if (options.cluster !== cluster) refuseUnknown({ cluster: options.cluster }, [])
   const fixed = { cluster: encodeName(cluster, 'the name of the cluster') }
   return translateOptions('node', options, ['encoding'], fixed)
 }
@@ -110,11 +110,10 @@ function nodeSettings(cluster, options) {
  * would silently run without a file or without a secret.
  * @param {'a host' | 'a node'} subject
  * @param {object} options
- * @param {Record<string, string>} fixes Maps each unsupported option to a hint for the error
- *   message. `secret` is always refused.
+ * @param {Record<string, string>} fixes Maps each unsupported option to a hint for the error.
  */
 function refuseOptions(subject, options, fixes) {
-  for (const [name, fix] of Object.entries({ ...fixes, secret: 'pass secrets: [secret]' })) {
+  for (const [name, fix] of Object.entries(fixes)) {
     if (Reflect.get(options, name) !== undefined)
       throw argumentError(TypeError, `${subject} has no option ${name}: ${fix}`)
   }

@@ -1,27 +1,26 @@
 'use strict'
-// Warnings about unknown options and events. They are no errors, because 0.1.5 accepts them.
+// Unknown options and events.
 
-/** The maximum number of warnings in a process. A program may pass data as options by mistake. */
+const { argumentError } = require('./errors.js')
+
+/** The maximum number of warnings in a process. */
 const MAX_WARNINGS = 100
 
 /**
- * The names that have been warned about.
+ * The warnings so far.
  * @type {Set<string>}
  */
 const warned = new Set()
 
 /**
- * Warn about each option in `given` that is not in `known`, once for each name.
+ * Throw if an option in `given` is not in `known`.
  * @param {object} given
  * @param {string[]} known
  */
-function warnOfUnknown(given, known) {
+function refuseUnknown(given, known) {
   for (const name in given) {
-    if (known.includes(name) || warned.has(name) || warned.size >= MAX_WARNINGS) continue
-    if (Reflect.get(given, name) === undefined) continue
-    warned.add(name)
-    const text = `the unknown option ${JSON.stringify(name)} is ignored${advice(name, known)}`
-    process.emitWarning(text, 'PlasmidWarning')
+    if (known.includes(name) || Reflect.get(given, name) === undefined) continue
+    throw argumentError(TypeError, `unknown option ${JSON.stringify(name)}${advice(name, known)}`)
   }
 }
 
@@ -73,5 +72,5 @@ function warnOfUnknownEvent(event, known) {
   process.emitWarning(text, 'PlasmidWarning')
 }
 
-exports.warnOfUnknown = warnOfUnknown
+exports.refuseUnknown = refuseUnknown
 exports.warnOfUnknownEvent = warnOfUnknownEvent

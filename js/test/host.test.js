@@ -17,11 +17,9 @@ test('a value is a string if it is UTF-8, and otherwise a buffer', () => {
   host.set('text', 'größe\0')
   host.set(BYTES, BYTES)
   host.set(17, 18n)
-  host.set('flag', false)
   assert.equal(host.id, 'ü')
   assert.deepEqual(host.entries(), [
     ['17', '18'],
-    ['flag', 'false'],
     ['text', 'größe\0'],
     ['\udcff\0', BYTES],
   ])
@@ -75,7 +73,8 @@ const mistakes = {
   'an id or a key must be a string, a Uint8Array or a number, not object': (host) => host.get({}),
   'an id or a key must be a string, a Uint8Array or a number, not null': () => new Host(null),
   'undefined cannot be a value: to delete a key, call delete(key)': (host) => host.set('a'),
-  "an array cannot be a value: use the encoding 'json' for objects": (host) => host.set('a', []),
+  "an array cannot be a value: use the encoding 'json' for booleans and objects": (host) =>
+    host.set('a', []),
   'ttl must be a number, not string': (host) => host.set('a', 'x', { ttl: '1' }),
   'ttl must be a non-negative integer, not -1': (host) => host.set('a', 'x', { ttl: -1 }),
   'budget must be a non-negative integer, not 1.5': (host) => host.initiate(1.5),
@@ -102,7 +101,7 @@ const mistakes = {
   'options must be an object, not null': () => new Host(1, null),
   'signal must be an AbortSignal, not object': (host) =>
     host.changes({ signal: new AbortController() }),
-  'a host has no option secret: pass secrets: [secret]': () => new Host(1, { secret: 'x' }),
+  'unknown option "secret": did you mean secrets?': () => new Host(1, { secret: 'x' }),
   // If the next three were accepted, the host would silently run without a file.
   'path must be a string, not undefined': () => new DurableState(),
   'a host has no option path: pass state: new DurableState(path)': () =>

@@ -13,7 +13,7 @@ process.removeAllListeners('warning')
 
 const useNode = (options) => new Node(clusterName('input'), { listen: '', ...options }).close()
 
-test('an unknown option gets one warning, and the call works', async () => {
+test('an unknown option is refused', async () => {
   const host = new Host('a')
   for (const [work, name, advice] of [
     [() => host.set('a', 1, { ttlMs: 5 }), 'ttlMs', ': did you mean ttl?'],
@@ -38,10 +38,9 @@ test('an unknown option gets one warning, and the call works', async () => {
       ": a node takes its address as listen: '10.0.0.7:9000'",
     ],
   ]) {
-    assert.deepEqual(await warningsOf(work), [`the unknown option "${name}" is ignored${advice}`])
-    assert.deepEqual(await warningsOf(work), [])
+    await assert.rejects(async () => work(), { message: `unknown option "${name}"${advice}` })
   }
-  assert.deepEqual([host.get('a'), host.shared.get('a')], ['1', '1'])
+  assert.deepEqual([host.get('a'), host.shared.get('a')], [undefined, undefined])
 })
 
 test('known options get no warning', async () => {

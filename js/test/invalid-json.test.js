@@ -46,8 +46,12 @@ test('a loop continues after an invalid value, which has raw and error', async (
 
 test('a listener gets an invalid value with raw and error', async () => {
   const host = new Host('host', { encoding: 'json' })
+  const peer = new Host('peer')
+  peer.set('other', 1)
+  gossip(host, peer)
   const event = once(host, 'change')
-  host.set('text', Buffer.from('on'))
+  peer.set('text', 'on')
+  gossip(host, peer)
   assert.deepEqual((await event).map(summary), [EXPECTED[0]])
 })
 

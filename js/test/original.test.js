@@ -67,8 +67,3 @@ for (const [name, open] of Object.entries(transports)) {
     assert.deepEqual(p.history('key'), [{ version: 2, key: 'key', value: 'new' }])
   })
 }
-
-test('unknown options are ignored', () => {
-  const options = { ordering: 'breadth', interval: 100, then: null, nested: { end: [] } }
-  assert.equal(new plasmid.Host(1, options).set('a', 'x'), 1)
-})

@@ -46,7 +46,7 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
 test('a close fails if the only peer refuses a write', async (t) => {
   const cluster = randomUUID()
   await startNode(t, cluster, { valueBytes: 1000 }).waitReady()
-  const writer = startNode(t, cluster, { onWarning() {} })
+  const writer = startNode(t, cluster)
   await writer.waitReady()
   writer.shared.set('rules', 'x'.repeat(5000))
   await assert.rejects(async () => writer.close(), { code: 'ERR_PLASMID_UNCONFIRMED' })

@@ -26,7 +26,7 @@ const NEEDS = {
     'own and shared keys expire on an idle node',
     'a node greets followers only when it is ready',
     'the example with authentication serves only the right token',
-    'an unknown option gets one warning, and the call works',
+    'an unknown option is refused',
     'known options get no warning',
     'a password of 32 bytes works, with one warning',
     'a loop over the changes of a node keeps the process running',

@@ -69,12 +69,11 @@ async function newerFeatures({ Host, Node, PlasmidError, newSecret }) {
 function warnings({ Host }) {
   const [lines, { warn }] = [[], console]
   console.warn = (line) => lines.push(line)
-  const host = new Host('a', { colour: 'red' })
+  const host = new Host('a')
   host.set('key', '{')
   host.get('key', { encoding: 'json' })
   console.warn = warn
-  equal(lines[0], 'PlasmidWarning: the unknown option "colour" is ignored')
-  equal(lines[1].startsWith("PlasmidWarning: the value of 'key' is not JSON"), true)
+  equal(lines[0].startsWith("PlasmidWarning: the value of 'key' is not JSON"), true)
 }
 
 /** Returns 'ok', or what went wrong. */
