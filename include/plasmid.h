@@ -536,8 +536,8 @@ plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
  * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
  *
  * Forks
- * - A child can only read and free what it inherits, and the values never change. So start each
- *   node or host after the fork. docs/reference/process.md has the rules.
+ * - A child can only free what it inherits, or read a host without a node or a gossiper. So start
+ *   each after the fork. docs/reference/process.md has the rules.
  *
  * Plugins
  * - Once a node has started, the shared object that contains this library stays loaded. A plugin
@@ -756,8 +756,7 @@ PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
  * Errors:
  * - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
  *   warnings go to `plasmid_node_event`.
- * - `PLASMID_CONFLICT`: the host was inherited through a fork. If it has a node, the first call
- *   returns a warning about that instead.
+ * - `PLASMID_CONFLICT`: the host was inherited through a fork.
  */
 PLASMID_API plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
 
@@ -2791,7 +2790,8 @@ plasmid_status plasmid_config_add_seed(plasmid_config *config,
  * listen, and only opens outbound connections.
  *
  * By default, a node with secrets listens on all interfaces. A node without secrets, or with
- * `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
+ * `plasmid_config_set_accept_unsealed` enabled, links only with its own user on its own machine.
+ * An address lifts that rule.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_listen(plasmid_config *config,

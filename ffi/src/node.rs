@@ -297,7 +297,8 @@ pub unsafe extern "C" fn plasmid_config_add_seed(
 /// listen, and only opens outbound connections.
 ///
 /// By default, a node with secrets listens on all interfaces. A node without secrets, or with
-/// `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
+/// `plasmid_config_set_accept_unsealed` enabled, links only with its own user on its own machine.
+/// An address lifts that rule.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_listen(
     config: *mut plasmid_config,

@@ -30,8 +30,7 @@ pub unsafe extern "C" fn plasmid_host_keep_warnings(host: *mut plasmid_host) -> 
 /// Errors:
 /// - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
 ///   warnings go to `plasmid_node_event`.
-/// - `PLASMID_CONFLICT`: the host was inherited through a fork. If it has a node, the first call
-///   returns a warning about that instead.
+/// - `PLASMID_CONFLICT`: the host was inherited through a fork.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_take_warning(
     host: *mut plasmid_host,

@@ -244,7 +244,8 @@ impl fmt::Display for Error {
             }
             Error::File { path: None, error } => error.fmt("the host's file", f),
             Error::Forked => f.write_str(
-                "the host belongs to the parent process; create a host with a new id after a fork",
+                "the host belongs to the parent process; after a fork, create a node or a host \
+                 with a new id",
             ),
             Error::Closed => {
                 f.write_str("the host is closed, so it no longer changes: create a new one")

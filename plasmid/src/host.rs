@@ -54,6 +54,8 @@ struct Inner {
     refuses_writes: AtomicBool,
     /// Whether the program takes the host's warnings.
     keeps_warnings: AtomicBool,
+    /// Whether a node or a gossiper keeps the state up to date.
+    is_gossiping: AtomicBool,
     waiters: Waiters,
     /// A descriptor that all [`News`](crate::News) of this host keep in reserve.
     stand_in: Mutex<Weak<EndedPipe>>,
@@ -145,6 +147,7 @@ impl Host {
             is_closed: AtomicBool::new(false),
             refuses_writes: AtomicBool::new(false),
             keeps_warnings: AtomicBool::new(false),
+            is_gossiping: AtomicBool::new(false),
             waiters: Waiters::default(),
             stand_in: Mutex::default(),
             receipts: Mutex::default(),
@@ -294,7 +297,8 @@ impl Host {
         &self,
         clock: Arc<dyn Fn() -> Duration + Send + Sync>,
     ) -> Result<(), Error> {
-        self.node_parts().informed_process.get_or_init(|| sys::forks().into());
+        self.node_parts().has_node.store(true, Ordering::Relaxed);
+        self.note_gossiping();
         self.tick_at(clock())?;
         self.lock().write(|host| host.follow_clock(clock))
     }
@@ -457,9 +461,7 @@ impl fmt::Debug for Host {
 /// The parts of a node that the calls of its host need.
 #[derive(Debug, Default)]
 pub(crate) struct NodeParts {
-    /// The last process that knows whether the node runs in it, as its number of forks. That is the
-    /// process that has started the node, or a child that was warned. Empty without a node.
-    informed_process: OnceLock<AtomicU64>,
+    has_node: AtomicBool,
     /// The directory that stores each shared write. A node sets it when it starts.
     pub(crate) data_dir: OnceLock<DataDir>,
     /// The number of failed attempts to write to the state file or the data directory.
@@ -468,7 +470,7 @@ pub(crate) struct NodeParts {
 
 impl NodeParts {
     fn has_node(&self) -> bool {
-        self.informed_process.get().is_some()
+        self.has_node.load(Ordering::Relaxed)
     }
 
     /// Counts `error` if it is about a file.

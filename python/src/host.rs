@@ -46,7 +46,7 @@ use crate::threads::HostHandle;
 /// restart.
 ///
 /// A host belongs to the process that created it. In a forked child, the host is read-only, and all
-/// other calls raise `ConflictError`. Create a host with another id in the child.
+/// other calls raise `ConflictError`. With a gossiper, so do reads. Create a new host there.
 ///
 /// Arguments:
 ///

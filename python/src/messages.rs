@@ -125,6 +125,7 @@ impl Queue {
 impl Messages {
     /// Return the next message, or None if there is none now. Raises `ClosedError` at the end.
     fn try_next<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
+        self.host.check_process()?;
         let mut message = self.queue.attached(py, |queue| queue.taken.pop_front())?;
         if message.is_none() {
             // Release the GIL only to read from the host, which can be locked.

@@ -41,8 +41,8 @@ use crate::{exit, sys};
 /// node without a `path` also leaves the cluster permanently.
 ///
 /// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
-/// `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
-/// node is read-only, and its statistics are zero. Start a new node there.
+/// `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child,
+/// reads and writes raise `ConflictError`. Start a new node there.
 ///
 /// Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
 /// `plasmid.Host`. The constructor never waits for other nodes, and reads no environment variables.

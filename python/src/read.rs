@@ -1,4 +1,4 @@
-//! The methods of `Host` that only read. They also work on a closed host, and in a forked child.
+//! The methods of `Host` that only read. They also work on a closed host.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -130,7 +130,7 @@ impl SharedMap {
     /// `KeyError` if there is no `default`.
     ///
     /// A node also deletes a value that has not arrived yet, if it was written before the node
-    /// started. A newer value stays, so a loop that polls with `pop` does not lose it.
+    /// started. A newer value usually stays. A key is no queue, so use messages for one.
     ///
     /// Raises the errors of `set`.
     #[pyo3(signature = (key, default=Omittable(None)))]

@@ -145,7 +145,6 @@ impl HostHandle {
         py: Python<'_>,
         work: impl FnOnce(&core::Host) -> R + Send,
     ) -> Result<R, CallError> {
-        self.warn_if_inherited(py);
         match catch_panic(|| Ok(self.inner().try_read(work)?))? {
             Ok(result) => Ok(result),
             Err(work) => self.detached(py, |host| Ok(host.read(work)?)),
@@ -200,18 +199,7 @@ impl HostHandle {
         py: Python<'_>,
         work: impl FnOnce(&plasmid::Host) -> Result<R, CallError> + Send,
     ) -> Result<R, CallError> {
-        let result = self.log_if_error(py, py.detach(|| catch_panic(|| work(self.inner()))));
-        result.inspect(|_| self.warn_if_inherited(py))
-    }
-
-    /// Logs the host's warning that this process reads a node of its parent.
-    #[inline]
-    fn warn_if_inherited(&self, py: Python<'_>) {
-        if self.is_forked()
-            && let Some(text) = self.inner().take_fork_warning()
-        {
-            self.owner.log(py, &text);
-        }
+        self.log_if_error(py, py.detach(|| catch_panic(|| work(self.inner()))))
     }
 
     /// Returns `result` unchanged, after passing its error to [`HostOwner::log_error`].
@@ -253,6 +241,11 @@ impl HostHandle {
     /// parent owns the host.
     pub(crate) fn close_unless_forked(&self, py: Python<'_>) -> PyResult<()> {
         if self.is_forked() { Ok(()) } else { self.close(py) }
+    }
+
+    /// Fails in a forked child, which must not take what was buffered for its parent.
+    pub(crate) fn check_process(&self) -> Result<(), CallError> {
+        if self.is_forked() { Err(plasmid::Error::Forked.into()) } else { Ok(()) }
     }
 
     fn is_forked(&self) -> bool {

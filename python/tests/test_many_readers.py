@@ -91,6 +91,41 @@ os._exit(0)
     assert run_python("-c", code).stdout == "ConflictError\n"
 
 
+@pytest.mark.parametrize("loop", ["asyncio", "gevent"])
+def test_a_child_that_cancels_an_inherited_task_leaves_its_parent_waiting(loop: str) -> None:
+    start = {
+        "asyncio": """
+import asyncio
+loop = asyncio.new_event_loop()
+task = loop.create_task(anext(reader))
+cancel, result = task.cancel, task.result
+def run(seconds): loop.run_until_complete(asyncio.wait([task], timeout=seconds))
+""",
+        "gevent": """
+import gevent
+task = gevent.spawn(next, reader)
+cancel, result, run = lambda: task.kill(block=False), lambda: task.get(block=False), task.join
+""",
+    }
+    code = f"""
+import os, plasmid
+host = plasmid.Host("a")
+reader = host.messages("news")
+{start[loop]}
+run(0.1)
+if not os.fork():
+    cancel()
+    {"gevent.reinit()" if loop == "gevent" else ""}
+    run(0.1)
+    os._exit(0)
+os.wait()
+host.broadcast("news", "hello")
+run(30)
+print(result().value)
+"""
+    assert run_python("-c", code).stdout == "hello\n"
+
+
 def test_a_greenlet_that_has_waited_needs_no_further_descriptor() -> None:
     code = """
 import gevent, plasmid, resource

@@ -3,7 +3,6 @@
 import os
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 
@@ -11,9 +10,6 @@ import pytest
 from common import TIMEOUT, Program, freeze, in_child, wait_until
 
 import plasmid
-
-# The exit code of a child that cannot read, because the node's thread held the lock at the fork.
-FORKED_IN_A_WRITE = 3
 
 # A member that a test has frozen must not be shown as failed, however slow that test is.
 START = """
@@ -28,13 +24,14 @@ def program(code: str, cluster: str) -> Program:
 
 
 def child(parent: plasmid.Node, cluster: str) -> None:
-    try:
-        assert parent["k"] == "v"
-    except plasmid.ConflictError:
-        sys.exit(FORKED_IN_A_WRITE)
-    assert parent.address
-    assert [member.id for member in parent.members()] == ["parent"]
-    uses: list[Callable[[], None]] = [
+    uses: list[Callable[[], object]] = [
+        lambda: parent["k"],
+        lambda: parent.shared.get("k"),
+        lambda: len(parent.shared),
+        lambda: parent.totals("hits/").get("k"),
+        lambda: parent.host.changes(),
+        lambda: parent.live("k").copy(),
+        parent.members,
         lambda: parent.__setitem__("k", "w"),
         lambda: parent.wait_joined(TIMEOUT),
         lambda: parent.join("127.0.0.1"),
@@ -51,14 +48,28 @@ def child(parent: plasmid.Node, cluster: str) -> None:
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
-def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: str) -> None:
+def test_a_forked_child_cannot_read_change_or_close_the_node_of_its_parent(cluster: str) -> None:
     with plasmid.Node(cluster, "parent") as node:
         node["k"] = "v"
-        while (status := in_child(child, node, cluster)) == FORKED_IN_A_WRITE:
-            pass
-        assert status == 0
+        assert in_child(child, node, cluster) == 0
         wait_until(lambda: node.host.status("child") == "left")
         node["k"] = "w"
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_a_forked_child_gets_nothing_that_a_reader_has_buffered(cluster: str) -> None:
+    def read() -> None:
+        for reader in readers:
+            with pytest.raises(plasmid.ConflictError):
+                next(reader)
+
+    with plasmid.Node(cluster) as node:
+        readers = node.messages("news"), node.changes(prefix="news")
+        for number in range(9):
+            node.broadcast("news", number)
+            node[f"news/{number}"] = number
+        assert all(next(reader) for reader in readers)
+        assert in_child(read) == 0
 
 
 @pytest.mark.parametrize(

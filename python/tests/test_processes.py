@@ -47,7 +47,7 @@ def test_a_forked_child_can_only_read_the_host_of_its_parent(path: Path, storage
     host.tick(1)
     stream, calls = host.create_stream(), [*calls_that_need_an_open_host(host), host.close]
     files = {file: file.read_bytes() for file in path.parent.glob(path.name)}
-    text = "^the host belongs to the parent process; create a host with a new id after a fork$"
+    text = "^the host belongs to the parent process; after a fork, create a node or a host with"
 
     def child() -> None:
         nonlocal host, stream
@@ -94,10 +94,11 @@ def test_every_child_can_create_a_host() -> None:
 
 
 def test_a_forked_child_cannot_use_the_gossiper_of_its_parent() -> None:
-    gossiper = plasmid.Gossiper(plasmid.Host("a"), address="here", seeds=["there"])
+    host = plasmid.Host("a")
+    gossiper = plasmid.Gossiper(host, address="here", seeds=["there"])
 
     def gossip() -> None:
-        for call in gossiper.transmit, gossiper.timeout_ms:
+        for call in gossiper.transmit, gossiper.timeout_ms, host.shared.keys:
             with pytest.raises(plasmid.ConflictError):
                 call()
 

@@ -17,30 +17,19 @@ def run(code: str, cluster: str, directory: Path) -> "subprocess.CompletedProces
 
 
 def test_a_fork_by_native_code_is_noticed(cluster: str, tmp_path: Path) -> None:
-    # A child cannot read if its fork has found the node's thread in a write. Another fork follows.
     code = """
 import ctypes, os, plasmid
 node = plasmid.Node(CLUSTER, "parent")
-node["key"] = "value"
-assert node.shared.get("sale") is None
-while True:
-    if ctypes.PyDLL(None).fork() == 0:
-        try:
-            seen = node["key"], node.shared.get("sale"), len(node.members())
-        except plasmid.ConflictError:
-            os._exit(1)
-        try:
-            node.shared["sale"] = "on"
-        except plasmid.ConflictError:
-            print("refused", *seen, flush=True)
-        os._exit(0)
-    if os.wait()[1] == 0:
-        break
+if ctypes.PyDLL(None).fork() == 0:
+    try:
+        node.shared.get("sale")
+    except plasmid.ConflictError as error:
+        print(error, flush=True)
+    os._exit(0)
+os.wait()
 """
     result = run(code, cluster, tmp_path)
-    assert result.stdout == "refused value None 1\n", result.stderr
-    [warning] = result.stderr.splitlines()
-    assert warning.startswith("host 'parent': this process has inherited the node through a fork")
+    assert result.stdout.startswith("the host belongs to the parent process"), result.stderr
 
 
 def test_the_constructor_lets_the_logging_thread_settle(cluster: str, tmp_path: Path) -> None:

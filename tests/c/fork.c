@@ -26,7 +26,7 @@ static void free_handles(void) {
 }
 
 static void child(int to_parent) {
-  // The inherited host is read-only.
+  // The inherited host has a gossiper, so even reads fail.
   FORKED(plasmid_host_set(host, BYTES("k"), BYTES("child"), NULL));
   FORKED(plasmid_shared_set(host, BYTES("k"), BYTES("child"), NULL));
   FORKED(plasmid_host_initiate(host, out, sizeof out, &len));
@@ -39,10 +39,8 @@ static void child(int to_parent) {
   FORKED(plasmid_host_wait_seen(host, 0, 0, UINT64_MAX));
   FORKED(plasmid_gossiper_transmit(gossiper, out, sizeof out, &len, NULL, 0, &(size_t){0}, 1));
   FAILS_WITH(PLASMID_CONFLICT, bytes, plasmid_host_take_warning(host, &created));
-  OK(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("before", out, len));
-  OK(plasmid_shared_get(host, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("shared", out, len));
+  FORKED(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
+  FORKED(plasmid_shared_get(host, BYTES("k"), out, sizeof out, &len));
   free_handles();
 
   // A new host with a different id works normally.

@@ -31,7 +31,7 @@ static void parent(int to_main, int from_main) {
   CHECK(read(from_main, &byte, 1) == 1);
   // The inherited node is unusable, but a new node works.
   CHECK_STATUS(PLASMID_CONFLICT, plasmid_node_wait_joined(node, TIMEOUT_MS));
-  OK(plasmid_node_address(node, address, sizeof address - 1, &len));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_node_address(node, address, sizeof address - 1, &len));
   uint64_t number;
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_node_event(node, 0, UINT64_MAX, NULL, 0, &len, &number));
   plasmid_stats stats;

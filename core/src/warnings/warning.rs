@@ -91,8 +91,6 @@ pub enum Warning {
     Stalled { ids: Vec<Vec<u8>> },
     /// The changes of a peer have waited for their link for too long.
     SlowLink { peer: Vec<u8> },
-    /// A forked child reads the node of its parent.
-    InheritedNode,
 
     /// A problem with something that the core does not know, such as an option or a directory. The
     /// code that finds it has worded it.
@@ -136,7 +134,6 @@ impl Warning {
             Warning::DifferentZones(_) => "zone",
             Warning::Stalled { .. } => "stalled",
             Warning::SlowLink { .. } => "slow link",
-            Warning::InheritedNode => "inherited node",
             Warning::Other { subject, .. } => subject,
         }
     }
@@ -342,10 +339,6 @@ impl fmt::Display for Warning {
                  less, or use a faster link. If several machines are behind that link, give them a \
                  zone of their own, so that each change crosses it once",
                 peer.escape_ascii()
-            ),
-            Warning::InheritedNode => f.write_str(
-                "this process has inherited the node through a fork, so it reads values that never \
-                 change: start a new node after the fork",
             ),
             Warning::Other { text, .. } => f.write_str(text),
         }

@@ -48,7 +48,7 @@ impl Host {
             page
         };
         if self.check_process().is_err() {
-            self.warn_if_inherited();
+            self.check_readable()?;
             // A forked child must not block: a lock that was held during the fork is never
             // released.
             return self.lock().try_write(|_| true, page)?.map_err(|_| Error::Forked);

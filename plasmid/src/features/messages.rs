@@ -117,10 +117,10 @@ impl Messages {
     /// [`Error::Closed`] once the host is closed and all messages are read. [`Error::Forked`] and
     /// [`Error::Panicked`].
     pub fn try_next(&mut self) -> Result<Option<Message>, Error> {
+        self.host.check_process()?;
         if let Some(message) = self.page.next() {
             return Ok(Some(message));
         }
-        self.host.check_process()?;
         // Check before reading. Otherwise a message between the read and the close would be missed.
         let open = self.host.check_open();
         let lock = self.host.lock();

@@ -120,6 +120,7 @@ impl Watch {
     /// [`Error::Closed`] once the host is closed and all changes are read. [`Error::Forked`]
     /// likewise in a forked child. Otherwise the same as [`Host::changes`].
     pub fn try_next(&mut self) -> Result<Option<WatchItem>, Error> {
+        self.host.check_readable()?;
         if self.buffered() == 0 {
             self.read_page()?;
         }

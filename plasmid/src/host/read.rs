@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::RwLockReadGuard;
+use std::sync::atomic::Ordering;
 
 use plasmid_core::View;
 
@@ -15,7 +16,7 @@ impl Host {
     /// # Errors
     ///
     /// [`Error::Panicked`] if an earlier call has panicked. In a forked child, [`Error::Forked`] if
-    /// another thread was writing during the fork.
+    /// the host has a node or a gossiper, or if another thread was writing during the fork.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         self.read(|host| host.get(key.as_ref()).map(<[u8]>::to_vec))
     }
@@ -102,13 +103,27 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn read<R>(&self, work: impl FnOnce(&plasmid_core::Host) -> R) -> Result<R, Error> {
-        self.warn_if_inherited();
+        self.check_readable()?;
         let free = self.lock().try_begin_read().ok().flatten();
         let host = match free.filter(|host| !host.is_behind()) {
             Some(host) => host,
             None => self.wait_to_read()?,
         };
         Ok(work(&host))
+    }
+
+    /// Records that a node or a gossiper keeps the state up to date.
+    pub(crate) fn note_gossiping(&self) {
+        self.inner.is_gossiping.store(true, Ordering::Relaxed);
+    }
+
+    /// Fails if this process has inherited such a host. Its values would never change here.
+    #[inline]
+    pub(crate) fn check_readable(&self) -> Result<(), Error> {
+        if self.is_inherited() && self.inner.is_gossiping.load(Ordering::Relaxed) {
+            return Err(Error::Forked);
+        }
+        Ok(())
     }
 
     #[inline(never)]
@@ -134,7 +149,7 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
-        self.warn_if_inherited();
+        self.check_readable()?;
         Ok(match self.lock().try_begin_read()? {
             Some(host) if !host.is_behind() || self.is_inherited() => Ok(work(&host)),
             _ => Err(work),

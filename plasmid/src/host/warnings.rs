@@ -2,8 +2,6 @@
 
 use std::sync::atomic::Ordering;
 
-use plasmid_core::internal::Warning;
-
 use crate::error::Error;
 use crate::host::{Host, Inner};
 use crate::sys;
@@ -22,8 +20,7 @@ impl Host {
     ///
     /// Call this until it returns `None`, about once a second and after [`close`](Host::close).
     /// Warnings do not pile up: the host has at most one of each kind a minute. The host of a node
-    /// has none, because they are the node's events. But a forked child has no events, so it gets
-    /// one warning here that the node does not run in it.
+    /// has none, because they are the node's events.
     ///
     /// ```
     /// # use plasmid::{Config, Host};
@@ -46,43 +43,8 @@ impl Host {
     ///
     /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn take_warning(&self) -> Result<Option<String>, Error> {
-        if self.is_inherited() {
-            return self.take_fork_warning().map(Some).ok_or(Error::Forked);
-        }
+        self.check_process()?;
         self.lock().write(take_text)
-    }
-
-    /// Returns a warning once in each process that has inherited the host of a node. It takes no
-    /// lock, because a thread of the parent may have held any of them during the fork.
-    #[doc(hidden)]
-    #[cold]
-    pub fn take_fork_warning(&self) -> Option<String> {
-        let process = sys::forks();
-        let informed = self.node_parts().informed_process.get()?;
-        if informed.swap(process, Ordering::Relaxed) == process {
-            return None;
-        }
-        Some(Warning::InheritedNode.to_string())
-    }
-
-    /// Call this before each read. The warning goes to no logger, because that may be locked.
-    #[inline]
-    pub(crate) fn warn_if_inherited(&self) {
-        #[cfg(feature = "node")]
-        if self.is_inherited() {
-            self.print_fork_warning();
-        }
-    }
-
-    #[cfg(feature = "node")]
-    #[cold]
-    #[inline(never)]
-    fn print_fork_warning(&self) {
-        if !self.inner.keeps_warnings.load(Ordering::Relaxed)
-            && let Some(text) = self.take_fork_warning()
-        {
-            sys::try_warn(&text);
-        }
     }
 
     /// Like [`take_warning`](Host::take_warning), but never waits. If the host is locked, returns

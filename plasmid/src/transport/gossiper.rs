@@ -70,6 +70,7 @@ impl Gossiper {
             host.tick()?;
         }
         let core = host.change(|host| plasmid_core::Gossiper::new(host, config))??;
+        host.note_gossiping();
         Ok(Gossiper { host: host.clone(), core, saved_at: Duration::ZERO })
     }
 

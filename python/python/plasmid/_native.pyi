@@ -27,7 +27,7 @@ from ._messages import Gap, Message, Messages
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 _Key: TypeAlias = Buffer | str | int
-# A value can also be a float or a bool. With JSON, `T` is `Any`, so `_Value | T` allows anything.
+# A value can also be a float. With JSON, `T` is `Any`, so `_Value | T` allows anything.
 _Value: TypeAlias = Buffer | str | int | float
 _Json: TypeAlias = dict[str, Any] | list[Any] | tuple[Any, ...] | None
 
@@ -161,8 +161,8 @@ class Node(Generic[T]):
     node without a `path` also leaves the cluster permanently.
 
     The node gossips in its own thread, which does not need the GIL. Problems go to the logger
-    `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
-    node is read-only, and its statistics are zero. Start a new node there.
+    `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child,
+    reads and writes raise `ConflictError`. Start a new node there.
 
     Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
     `plasmid.Host`. The constructor never waits for other nodes, and reads no environment variables.
@@ -510,7 +510,7 @@ class Host(Generic[T]):
     restart.
 
     A host belongs to the process that created it. In a forked child, the host is read-only, and all
-    other calls raise `ConflictError`. Create a host with another id in the child.
+    other calls raise `ConflictError`. With a gossiper, so do reads. Create a new host there.
 
     Arguments:
 
@@ -1272,7 +1272,7 @@ class SharedMap(MutableMapping[T, T]):
         raise `KeyError` if there is no `default`.
 
         A node also deletes a value that has not arrived yet, if it was written before the node
-        started. A newer value stays, so a loop that polls with `pop` does not lose it.
+        started. A newer value usually stays. A key is no queue, so use messages for one.
 
         Raises the errors of `set`.
         """

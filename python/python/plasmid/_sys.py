@@ -40,6 +40,7 @@ if sys.platform == "win32":
             _waiting.pop(number, None)
 
 else:
+    import os
     import weakref
 
     from ._loops.tickets import take_among, tickets_of
@@ -61,12 +62,13 @@ else:
         events = _events_of.setdefault(tickets, _Events())
         if not events:
             loop.add_reader(tickets.descriptor(), events.deliver, tickets)
-        number = next(numbers)
+        number, process = next(numbers), os.getpid()
         events[number] = event
         try:
             news.post_when_signalled(tickets, number)
             await event.wait()
         finally:
             del events[number]
-            if not events:
+            # A forked child shares the loop's poll with its parent, and must leave it alone.
+            if not events and os.getpid() == process:
                 loop.remove_reader(tickets.descriptor())
