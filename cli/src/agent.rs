@@ -50,7 +50,7 @@ use crate::text::escaped;
 pub(crate) struct Args {
     /// Serve the live page, /metrics and /healthz at a port (8080), or at an IP address and a port
     ///
-    /// A port alone means 127.0.0.1. Any address other than loopback needs a token, from
+    /// A port alone means 127.0.0.1. Other users and other machines need a token, from
     /// PLASMID_HTTP_TOKEN or --http-token-file.
     #[arg(long, value_name = "ADDRESS", value_parser = address::parse)]
     http: Option<SocketAddr>,
@@ -90,13 +90,14 @@ pub(crate) fn run(args: Args, mut settings: Settings) -> Result<(), Box<dyn Erro
     if settings.get("gateway").is_none() {
         settings.set("gateway", true)?;
     }
+    let has_secret = !settings.config().secrets.is_empty();
     let builder = NodeBuilder::from(settings);
     capacity::reserve_others();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let stop_request = sys::stop_request()?;
         // An agent that cannot serve must fail before it joins the cluster.
-        let http = args.http.map(|address| listen(address, &args)).transpose()?;
+        let http = args.http.map(|address| listen(address, &args, has_secret)).transpose()?;
         let publication = publication(&args)?;
         let node = Arc::new(builder.start()?);
         let address = http.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?;
@@ -152,9 +153,13 @@ async fn supervise(
 }
 
 /// Opens the HTTP port, and decides who may use it.
-fn listen(address: SocketAddr, args: &Args) -> Result<(TcpListener, Access), String> {
+fn listen(
+    address: SocketAddr,
+    args: &Args,
+    has_secret: bool,
+) -> Result<(TcpListener, Access), String> {
     let token = Token::read(args.http_token_file.as_deref())?;
-    let access = Access::new(address, token, args.http_host.clone())?;
+    let access = Access::new(address, token, args.http_host.clone(), has_secret)?;
     let listener = server::bind(address)
         .map_err(|error| format!("cannot serve HTTP at {address}: {error}"))?;
     Ok((listener, access))

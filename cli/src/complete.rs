@@ -11,10 +11,10 @@ use std::net::SocketAddr;
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
 
-use plasmid::{Host, Member, Mode, Node, View};
+use plasmid::{Host, Member, Mode, Node, Trust, View};
 
 use crate::connection::{Connection, Fault, open_local_ports};
-use crate::failure::Result;
+use crate::failure::{Code, Failure, Result};
 use crate::output::tell;
 use crate::parallel;
 use crate::progress::Progress;
@@ -31,10 +31,10 @@ const MAX_SILENCE: Duration = Duration::from_secs(2);
 pub(crate) const CUT_OFF: &str =
     "some nodes have not sent their state in time, so keys may be missing: raise --timeout";
 
-/// Returns the state after [`complete`], and warns if that was cut off.
+/// Returns the state after [`complete`]. Fails if that was cut off.
 pub(crate) fn complete_view(visit: &Visit) -> Result<View> {
     if !complete(visit)? {
-        tell(CUT_OFF);
+        return Err(Failure::new(Code::NoCluster, CUT_OFF));
     }
     Ok(visit.host().view()?)
 }
@@ -47,9 +47,10 @@ pub(crate) fn complete(visit: &Visit) -> Result<bool> {
     addresses.extend(members.iter().flat_map(|member| &member.addresses));
     let places = addresses.iter().map(ToString::to_string).chain(visit.seeds.clone());
     let host = visit.host().clone();
+    let trust = visit.trust;
     let answers = parallel::run(places.collect(), MAX_THREADS, move |place: String, answers| {
         for address in Node::look_up_seed(&place).unwrap_or_default().0 {
-            let _ = answers.send((address, pull(&host, address)));
+            let _ = answers.send((address, pull(&host, address, trust)));
         }
     })?;
     let mut progress = Progress::start(visit.timeout);
@@ -98,8 +99,8 @@ fn youngest_members(visit: &Visit) -> Result<Vec<Member>> {
 }
 
 /// Adds the state of the node at `address` to `host`, and returns the id of that node.
-fn pull(host: &Host, address: SocketAddr) -> std::result::Result<Vec<u8>, Fault> {
-    Ok(Connection::open(host, address, Mode::Pull, MAX_SILENCE)?.round()?.peer)
+fn pull(host: &Host, address: SocketAddr, trust: Trust) -> std::result::Result<Vec<u8>, Fault> {
+    Ok(Connection::open(host, address, Mode::Pull, trust, MAX_SILENCE)?.round()?.peer)
 }
 
 /// Whether a node of the cluster may be behind the failure. A closed port or a refusal shows that

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid::core;
 use plasmid::core::internal::StreamTerms;
-use plasmid::{Answer, Host, Mode, Node, Rounds};
+use plasmid::{Answer, Distrust, Host, Mode, Node, Rounds, Trust};
 
 use crate::text::now_ms;
 
@@ -17,6 +17,7 @@ pub(crate) enum Fault {
     Network(io::Error),
     /// The peer has closed the connection before its first message. A node does that to strangers.
     Rejected,
+    Distrusted(Distrust),
     Protocol(plasmid::Error),
 }
 
@@ -46,9 +47,19 @@ impl fmt::Display for Fault {
                 _ => write!(f, "cannot be reached: {error}"),
             },
             Fault::Rejected => f.write_str(
-                "closes the connection: a node does that if its secret or its cluster name is \
-                 another, and its log says which",
+                "closes the connection: a node does that if its secret, its cluster name or its \
+                 user is another, and its log says which",
             ),
+            Fault::Distrusted(Distrust::OtherUser(user)) => {
+                write!(
+                    f,
+                    "belongs to the user {user}: run the command as that user, or use a secret"
+                )
+            }
+            Fault::Distrusted(Distrust::Unknown(error)) => {
+                write!(f, "belongs to an unknown user ({error}): use a secret")
+            }
+            Fault::Distrusted(Distrust::Closed) => f.write_str("has closed the connection"),
             Fault::Protocol(plasmid::Error::Host(
                 core::Error::Malformed(_) | core::Error::Limit { .. },
             )) => f.write_str("does not answer like a node: check the port"),
@@ -70,6 +81,7 @@ pub(crate) struct Connection {
     host: Host,
     socket: TcpStream,
     stream: core::Stream,
+    trust: Trust,
 }
 
 impl Connection {
@@ -78,6 +90,7 @@ impl Connection {
         host: &Host,
         address: SocketAddr,
         mode: Mode,
+        trust: Trust,
         timeout: Duration,
     ) -> Result<Connection, Fault> {
         let socket = TcpStream::connect_timeout(&address, timeout)?;
@@ -85,11 +98,11 @@ impl Connection {
         socket.set_read_timeout(Some(timeout))?;
         socket.set_write_timeout(Some(timeout))?;
         let stream = host.read(|host| host.create_stream(Rounds::Many, mode))?;
-        Ok(Connection { host: host.clone(), socket, stream })
+        Ok(Connection { host: host.clone(), socket, stream, trust })
     }
 
     pub(crate) fn round(&mut self) -> Result<Round, Fault> {
-        let Connection { host, socket, stream } = self;
+        let Connection { host, socket, stream, trust } = self;
         let mut round = Round::default();
         let mut buffer = vec![0; 64 << 10];
         let before = stream.rounds();
@@ -115,6 +128,9 @@ impl Connection {
                 let is_first = before == 0 && round.peer.is_empty();
                 let closed = io::Error::other("it has closed the connection");
                 return Err(if is_first { Fault::Rejected } else { closed.into() });
+            }
+            if round.peer.is_empty() {
+                trust.check(&(&*socket).into()).map_err(Fault::Distrusted)?;
             }
             let received = host.change(|host| {
                 stream.receive_with(&buffer[..len], |bytes, terms| {

@@ -59,9 +59,12 @@ pub fn main() -> ExitCode {
 fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
     let Program { command, timeout, .. } = program;
     let settings = || flags::settings(matches).map_err(Failure::usage);
-    let join = |scope| Visit::join(settings()?, timeout, |node| node.visitor().scope(scope));
-    let join_to_write =
-        |scope| Visit::join(settings()?, timeout, |node| node.courier().scope(scope));
+    let join = |scope: Scope| {
+        Visit::join(settings()?, timeout, |node| node.visitor().scope(scope.clone()))
+    };
+    let join_to_write = |scope: Scope| {
+        Visit::join(settings()?, timeout, |node| node.courier().scope(scope.clone()))
+    };
     let only = |key: &[u8]| Scope::Key(key.into());
     let below = |key: &[u8]| Scope::Prefix(key.into());
     match command {

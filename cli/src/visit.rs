@@ -3,7 +3,7 @@
 use std::mem::ManuallyDrop;
 use std::time::Duration;
 
-use plasmid::{Error, Host, Member, MemberState, Node, NodeBuilder, OptionValue, Settings};
+use plasmid::{Error, Host, Member, MemberState, Node, NodeBuilder, OptionValue, Settings, Trust};
 
 use crate::failure::{Code, Failure, Result};
 use crate::output::tell;
@@ -35,9 +35,18 @@ const PROGRESS_BYTES: u64 = 16 << 10;
 const MAX_PENDING_BYTES: u64 = 8 << 20;
 
 /// Applies [`NodeBuilder::visitor`], or [`NodeBuilder::courier`] for a command that writes.
-pub(crate) trait Role: FnOnce(NodeBuilder) -> NodeBuilder {}
+pub(crate) trait Role: Fn(NodeBuilder) -> NodeBuilder {}
 
-impl<F: FnOnce(NodeBuilder) -> NodeBuilder> Role for F {}
+impl<F: Fn(NodeBuilder) -> NodeBuilder> Role for F {}
+
+/// The users whose nodes the command trusts. It follows the options as a node would.
+pub(crate) fn trust_of(settings: &Settings) -> Trust {
+    let listen = match settings.get("listen") {
+        Some(OptionValue::Text(address)) => Some(address.as_str()),
+        _ => None,
+    };
+    Trust::of(&settings.config(), listen)
+}
 
 /// A running visitor.
 pub(crate) struct Visit {
@@ -47,14 +56,15 @@ pub(crate) struct Visit {
     pub(crate) seeds: Vec<String>,
     /// The limit for each wait.
     pub(crate) timeout: Duration,
-    cluster: Vec<u8>,
+    pub(crate) trust: Trust,
+    settings: Settings,
 }
 
 impl Visit {
     /// Starts the visitor, and waits until it has the state of the cluster.
     pub(crate) fn join(settings: Settings, timeout: Duration, role: impl Role) -> Result<Visit> {
-        let visit = Visit::start(settings, timeout, role)?;
-        if let Err(failure) = visit.wait_ready() {
+        let mut visit = Visit::start(settings, timeout, &role)?;
+        if let Err(failure) = visit.find_cluster(&role) {
             visit.end();
             return Err(failure);
         }
@@ -67,10 +77,9 @@ impl Visit {
     pub(crate) fn start(
         mut settings: Settings,
         timeout: Duration,
-        role: impl Role,
+        role: &impl Role,
     ) -> Result<Visit> {
-        let cluster = settings.config().cluster;
-        if cluster.is_empty() {
+        if settings.config().cluster.is_empty() {
             return Err(Failure::usage("name the cluster with --cluster or PLASMID_CLUSTER"));
         }
         for (name, value) in LIMITS {
@@ -80,11 +89,38 @@ impl Visit {
             Some(OptionValue::List(seeds)) => seeds.clone(),
             _ => Vec::new(),
         };
-        let node = ManuallyDrop::new(role(NodeBuilder::from(settings)).start()?);
-        Ok(Visit { node, seeds, timeout, cluster })
+        let trust = trust_of(&settings);
+        let node = role(NodeBuilder::from(settings.clone())).trust(trust).start()?;
+        Ok(Visit { node: ManuallyDrop::new(node), seeds, timeout, trust, settings })
     }
 
-    pub(crate) fn wait_ready(&self) -> Result {
+    /// Waits for the state of the cluster. If root has no such cluster, its command turns to that
+    /// of another user. It never links with two users, because it would merge their keys.
+    pub(crate) fn find_cluster(&mut self, role: &impl Role) -> Result {
+        let result = self.wait_ready();
+        if result.is_ok() || !Trust::is_root() {
+            return result;
+        }
+        self.trust = match self.node.other_users().unwrap_or_default()[..] {
+            [] => return result,
+            [user] => {
+                tell(&format!(
+                    "root has no cluster of this name, so this is that of the user {user}"
+                ));
+                Trust::User(user)
+            }
+            ref users => {
+                return Err(Failure::usage(format!(
+                    "the users {users:?} each have a cluster of this name: run the command as one \
+                     of them, with sudo -u"
+                )));
+            }
+        };
+        *self.node = role(NodeBuilder::from(self.settings.clone())).trust(self.trust).start()?;
+        self.wait_ready()
+    }
+
+    fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
         // The bytes at the last progress, and the bytes and the changes at the last change.
         let mut arrived = 0;
@@ -123,7 +159,8 @@ impl Visit {
                 Err(error) => return Err(error.into()),
             }
         };
-        let message = format!("found no node of the cluster {}: {cause}", quoted(&self.cluster));
+        let cluster = quoted(&self.settings.config().cluster);
+        let message = format!("found no node of the cluster {cluster}: {cause}");
         let mut details = self.node.problems();
         for event in self.node.events(0, Duration::ZERO) {
             if !details.contains(&event.text) {

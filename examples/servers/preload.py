@@ -15,8 +15,8 @@ workers = 3
 node: plasmid.Node
 
 
-def post_fork(_server: object, _worker: object) -> None:
-    """Start the node of this worker. Gunicorn calls this after the fork."""
+def post_worker_init(_worker: object) -> None:
+    """Start the node of this worker. Gunicorn calls this after the fork and the change of user."""
     global node
     node = plasmid.Node.from_env("shop", data_dir="shop-data")
     with contextlib.suppress(TimeoutError):  # the log says why, and the search goes on

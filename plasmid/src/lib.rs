@@ -85,6 +85,9 @@ pub use crate::host::shared::Shared;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(feature = "node")]
+#[doc(hidden)]
+pub use crate::node::trust::{Distrust, Trust};
+#[cfg(feature = "node")]
 pub use crate::node::{Event, Member, Node, NodeOptions, Place, Stats};
 pub use crate::options::info::OptionInfo;
 pub use crate::options::settings::Settings;

@@ -19,6 +19,7 @@ mod simulation;
 mod stats;
 mod status;
 mod survey;
+pub(crate) mod trust;
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -60,8 +61,8 @@ pub use crate::node::stats::Stats;
 /// The node runs in the background, and calls [`Host::tick`] automatically. Dropping the node
 /// [closes](Node::close) it.
 ///
-/// In a [forked child](crate::was_forked), an inherited node does not run. It has no events, and
-/// its statistics are zero. The first read of its host prints a warning to standard error.
+/// In a [forked child](crate::was_forked), an inherited node does not run. It has no events or
+/// addresses, and its statistics are zero. Every read and write of its host fails.
 pub struct Node {
     host: Host,
     mailbox: Arc<Mailbox>,
@@ -69,8 +70,6 @@ pub struct Node {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// Whether seeds may be on other machines.
     allows_remote: bool,
-    /// The node's addresses at its start. A forked child returns these if the host is locked.
-    first_addresses: Vec<SocketAddr>,
 }
 
 /// A member of the cluster, as returned by [`Node::members`].
@@ -98,11 +97,7 @@ impl Node {
     /// that listens on a wildcard address learns them from its connections.
     pub fn addresses(&self) -> Vec<SocketAddr> {
         if self.is_forked() {
-            // Read the published addresses from the host, which never blocks in a forked child.
-            let card =
-                self.host.read(|host| host.view().participant(host.id())?.card().map(Card::parse));
-            let addresses = card.map(|card| card.unwrap_or_default().addresses);
-            return addresses.unwrap_or_else(|_| self.first_addresses.clone());
+            return Vec::new();
         }
         self.mailbox.status(|status| status.addresses.clone())
     }

@@ -9,6 +9,7 @@
 //! | `files` and `Pipe` | `unix` | `portable` | `portable` |
 //! | `net`, `spawn` and `try_warn`, for nodes | `unix` | `windows` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
+//! | `users`, for nodes | Linux: `unix::users`. Others: `no_users` | `no_users` | none |
 //!
 //! Each descriptor that outlasts a call is [`Owned`], which knows about forks.
 //!
@@ -31,6 +32,8 @@ pub(crate) mod file_system;
 mod native;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) mod no_memory;
+#[cfg(all(feature = "node", not(target_os = "linux")))]
+pub(crate) mod no_users;
 mod owned;
 #[cfg(not(unix))]
 mod portable;
@@ -47,6 +50,8 @@ mod windows;
 pub(crate) use self::native::*;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) use self::no_memory as memory;
+#[cfg(all(feature = "node", not(target_os = "linux")))]
+pub(crate) use self::no_users as users;
 #[cfg(feature = "node")]
 pub(crate) use self::owned::Owned;
 pub(crate) use self::owned::{forks, on_fork};

@@ -183,7 +183,8 @@ def test_problems_are_logged_and_reported(cluster: str, caplog: pytest.LogCaptur
         with plasmid.Node(cluster, "a", seeds=[other.address]) as node:
             problem = (
                 f"{other.address} has closed the connection: give both nodes the same cluster name "
-                "and the same secrets, but different ids"
+                "and the same secrets, but different ids. Without a secret, also run them as one "
+                "user"
             )
             wait_until(lambda: f"host 'a': {problem}" in caplog.messages)
             with pytest.raises(TimeoutError) as caught:

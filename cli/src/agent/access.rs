@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use hyper::StatusCode;
 use hyper::header::{AUTHORIZATION, HOST, HeaderMap, HeaderName, ORIGIN};
+use plasmid::{Distrust, Trust};
 
 use crate::agent::log;
 use crate::agent::reply::Refusal;
@@ -18,6 +19,8 @@ pub(super) struct Access {
     token: Option<Token>,
     /// The DNS names that belong to this agent, besides `localhost`.
     names: Vec<String>,
+    /// Whether the cluster has a secret.
+    has_secret: bool,
 }
 
 impl Access {
@@ -26,6 +29,7 @@ impl Access {
         address: SocketAddr,
         token: Option<Token>,
         names: Vec<String>,
+        has_secret: bool,
     ) -> Result<Access, String> {
         let is_loopback = address.ip().to_canonical().is_loopback();
         if !is_loopback && token.is_none() {
@@ -35,10 +39,21 @@ impl Access {
                 token::VARIABLE
             ));
         }
-        Ok(Access { is_loopback, token, names })
+        Ok(Access { is_loopback, token, names, has_secret })
     }
 
-    pub(super) fn check(&self, path: &str, headers: &HeaderMap) -> Result<(), Refusal> {
+    /// The users whose connections may ask for keys, besides root. A token admits all.
+    pub(super) const fn trust(&self) -> Trust {
+        if self.token.is_some() { Trust::Anyone } else { Trust::OwnUser }
+    }
+
+    /// `distrust` tells why the client's user is not among those of [`trust`](Access::trust).
+    pub(super) fn check(
+        &self,
+        path: &str,
+        headers: &HeaderMap,
+        distrust: Option<&Distrust>,
+    ) -> Result<(), Refusal> {
         let header = |name: HeaderName| headers.get(name).map(|one| one.to_str().unwrap_or(""));
         let is_monitoring = MONITORING.contains(&path);
         if is_monitoring && (!self.is_loopback || header(HOST).is_none()) {
@@ -56,13 +71,33 @@ impl Access {
                         proxy, start the agent with --http-host NAME.";
             return Err(refuse("origin", origin, text));
         }
-        let authorization = header(AUTHORIZATION).unwrap_or("");
-        if !is_monitoring && self.token.as_ref().is_some_and(|token| !token.is_in(authorization)) {
+        if is_monitoring {
+            return Ok(());
+        }
+        let Some(token) = &self.token else { return self.check_user(distrust) };
+        if !token.is_in(header(AUTHORIZATION).unwrap_or("")) {
             let text = "Give the agent's token: in a browser as the password, with any user name, \
                         or in the header `Authorization: Bearer TOKEN`.";
             return Err(Refusal::new(StatusCode::UNAUTHORIZED, text));
         }
         Ok(())
+    }
+
+    fn check_user(&self, distrust: Option<&Distrust>) -> Result<(), Refusal> {
+        let who = match distrust {
+            Some(Distrust::OtherUser(user)) => format!("the user {user}"),
+            Some(Distrust::Unknown(error)) => format!("an unknown user ({error})"),
+            Some(Distrust::Closed) => "a client that has closed its socket".to_owned(),
+            None if self.has_secret && !Trust::IS_CHECKED => "an unknown user".to_owned(),
+            None => return Ok(()),
+        };
+        let text = format!(
+            "Refused {who}. Without a token, the agent serves only its own user and root. Start \
+             it with {} or --http-token-file, also behind a proxy.",
+            token::VARIABLE
+        );
+        log::warn("other user", text.clone());
+        Err(Refusal::new(StatusCode::FORBIDDEN, text))
     }
 
     /// An attacker can point a DNS name at this agent, but cannot own `localhost` or an IP address.

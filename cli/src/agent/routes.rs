@@ -7,6 +7,7 @@ use std::time::Duration;
 use hyper::body::Incoming;
 use hyper::header::{ALLOW, HeaderValue};
 use hyper::{Request, StatusCode};
+use plasmid::Distrust;
 use tokio::sync::Mutex;
 
 use crate::agent::access::Access;
@@ -56,7 +57,12 @@ pub(super) struct Purpose {
     pub(super) follower: Mutex<Option<Session>>,
 }
 
-pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Purpose) -> Reply {
+pub(super) async fn answer(
+    request: Request<Incoming>,
+    site: &Site,
+    purpose: &Purpose,
+    distrust: Option<&Distrust>,
+) -> Reply {
     if request.uri().path() == "/follow"
         && let Some(followers) = &site.followers
     {
@@ -65,7 +71,7 @@ pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Pu
         return reply;
     }
     purpose.is_ordinary.store(true, Ordering::Relaxed);
-    let result = match site.access.check(request.uri().path(), request.headers()) {
+    let result = match site.access.check(request.uri().path(), request.headers(), distrust) {
         Ok(()) => route(request, site).await,
         Err(refusal) => Err(refusal),
     };

@@ -114,8 +114,10 @@ async fn make_room(
 
 async fn serve(mut stream: TcpStream, site: Arc<Site>, purpose: Arc<Purpose>) {
     let _ = stream.set_nodelay(true);
+    let distrust = site.access.trust().check(&(&stream).into()).err();
+    let distrust = distrust.filter(|it| !it.is_root());
     let service = service_fn(|request| async {
-        Ok::<_, Infallible>(routes::answer(request, &site, &purpose).await)
+        Ok::<_, Infallible>(routes::answer(request, &site, &purpose, distrust.as_ref()).await)
     });
     // An error concerns only this client, and logging it would let strangers fill the log.
     let _ = http1::Builder::new()

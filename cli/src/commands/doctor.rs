@@ -35,13 +35,13 @@ pub(crate) fn run(
 ) -> Result {
     // The doctor must also see the members whose clock is years ahead.
     settings.set("generation_ahead_ms", 0)?;
-    let visit = Visit::start(settings, timeout, NodeBuilder::visitor)?;
+    let mut visit = Visit::start(settings, timeout, &NodeBuilder::visitor)?;
     let look_up = |seed: String, found: &std::sync::mpsc::Sender<_>| {
         let _ = found.send((seed.clone(), Node::look_up_seed(&seed)));
     };
     let lookups = parallel::run(visit.seeds.clone(), MAX_THREADS, look_up)?;
     let mut progress = Progress::start(timeout);
-    let joined = visit.wait_ready();
+    let joined = visit.find_cluster(&NodeBuilder::visitor);
     let mut findings = Findings::default();
     let seeds =
         check_names(&visit, gather(&lookups, &mut progress, "Looking up seeds"), &mut findings)?;
@@ -134,7 +134,7 @@ fn examine_all(
     // Half of the time is left for the addresses that wait behind a silent one.
     let host = visit.host().clone();
     let timeout = visit.timeout / 2;
-    let examiner = Examiner { host, key: key.map(<[u8]>::to_vec), timeout };
+    let examiner = Examiner { host, key: key.map(<[u8]>::to_vec), timeout, trust: visit.trust };
     let results = parallel::run(addresses, threads, move |address, results| {
         let _ = results.send((address, examiner.examine(address)));
     })?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid::{Message, MessageKind, Settings};
+use plasmid::{Message, MessageKind, NodeBuilder, Settings};
 
 use crate::args::Outgoing;
 use crate::commands::write::read_value;
@@ -19,8 +19,7 @@ const OVERHEAD: usize = 192;
 /// Joins as a member without a port or a file. A visitor has no log, and so cannot send.
 pub(crate) fn join(mut settings: Settings, timeout: Duration) -> Result<Visit> {
     ["id", "advertise", "path", "relaxed", "data_dir"].iter().for_each(|it| settings.unset(it));
-    settings.set_text("listen", "none")?;
-    Visit::join(settings, timeout, |node| node)
+    Visit::join(settings, timeout, |node: NodeBuilder| node.listen(""))
 }
 
 /// Sends a message to one member or to all, and leaves. Returns the number of members that have it.

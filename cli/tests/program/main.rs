@@ -3,3 +3,5 @@
 mod agent;
 mod cluster;
 mod command;
+#[cfg(target_os = "linux")]
+mod users;

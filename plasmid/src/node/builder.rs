@@ -20,6 +20,7 @@ use crate::node::net::workers::Workers;
 use crate::node::net::{self, Driver, address_file};
 use crate::node::network::Network;
 use crate::node::options::{NodeOptions, check_failure_timeout, make_eviction_work, own_place};
+use crate::node::trust::{SUDO, Trust};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
@@ -81,13 +82,14 @@ pub struct NodeBuilder {
     settings: Result<Settings, InvalidOption>,
     purpose: Purpose,
     scope: Option<Scope>,
+    trust: Option<Trust>,
 }
 
 impl From<Settings> for NodeBuilder {
     fn from(settings: Settings) -> Self {
         let defaults = NodeOptions::default();
         let purpose = Purpose::Member;
-        NodeBuilder { defaults, settings: Ok(settings), purpose, scope: None }
+        NodeBuilder { defaults, settings: Ok(settings), purpose, scope: None, trust: None }
     }
 }
 
@@ -164,6 +166,12 @@ impl NodeBuilder {
     #[doc(hidden)]
     pub fn scope(self, scope: Scope) -> Self {
         NodeBuilder { scope: Some(scope), ..self }
+    }
+
+    /// Makes the node a part of the command, with this trust in place of that of its options.
+    #[doc(hidden)]
+    pub fn trust(self, trust: Trust) -> Self {
+        NodeBuilder { trust: Some(trust), ..self }
     }
 
     /// Keeps the shared keys in a directory, which any number of processes on one machine can use
@@ -268,6 +276,8 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node, Error> {
         let purpose = self.purpose;
         let scope = self.scope.clone();
+        let trust = self.trust;
+        let is_sudo = trust.is_some_and(|trust| trust != Trust::Anyone) && Trust::is_root();
         let options = self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config, .. } = options;
         let mut place = own_place(options.zone, options.gateway)?;
@@ -282,6 +292,7 @@ impl NodeBuilder {
             return Err(Error::Address(text.into()));
         }
         let mut notes = Vec::from_iter(make_eviction_work(&mut config));
+        let trust = trust.unwrap_or_else(|| Trust::of(&config, listen.as_deref()));
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, warnings, .. } = network;
         let Network { allows_remote, spans_machines, can_borrow, named_port, .. } = network;
@@ -291,7 +302,9 @@ impl NodeBuilder {
             seeds.iter().try_for_each(seeds_file::check_size)?;
         }
 
-        let default_id = default_id(port);
+        let end = if is_sudo { SUDO } else { b"" };
+        let id = id.map(|id| [&id, end].concat());
+        let default_id = [&default_id(port), end].concat();
         let path = state.as_ref().and_then(|state| match &state.location {
             Location::Path(path) => Some(address_file::path_beside(path)),
             Location::Disk(_) => None,
@@ -308,7 +321,10 @@ impl NodeBuilder {
         if let Some(time) = options.keep_messages {
             host.keep_messages_for(time)?;
         }
-        if let Some(scope) = scope {
+        // The first message names the scope, before the user of its receiver is known.
+        if let Some(scope) = scope
+            && trust.admits_all_listeners()
+        {
             host.change(|host| host.set_scope(scope))?;
         }
         let mut data_problems = Vec::new();
@@ -339,18 +355,17 @@ impl NodeBuilder {
         };
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         let engine = Engine::new(host.clone(), setup, now)?;
-        let first_addresses = engine.reported().addresses.clone();
         let mailbox = Arc::new(Mailbox::new(host.clone(), engine.reported().clone()));
         let notes = notes.into_iter().chain(warnings).map(Warning::from).collect();
         for text in mailbox.publish(None, notes, now.wall) {
             log::warn!(target: "plasmid", "{text}");
         }
         let workers = Workers::start(&host, has_file, path, allows_remote)?;
-        let driver = Driver::new(engine, &host, mailbox.clone(), listener, workers);
+        let driver = Driver::new(engine, &host, mailbox.clone(), listener, trust, workers);
         let driver = driver.map_err(|_| Error::Descriptors)?;
         let thread = spawn("plasmid", move || net::run(driver));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
-        Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
+        Ok(Node { host, mailbox, thread, allows_remote })
     }
 }
 

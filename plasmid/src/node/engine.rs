@@ -78,7 +78,7 @@ use crate::node::engine::io::{Action, Ending, EngineEvent, LinkId, Now, Request,
 use crate::node::engine::layout::Layout;
 use crate::node::engine::lifecycle::closing::{Closing, outlook};
 use crate::node::engine::lifecycle::search::Search;
-use crate::node::engine::links::link::{Hold, Link, Sign};
+use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
@@ -253,6 +253,11 @@ impl Engine {
             EngineEvent::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
             EngineEvent::Accepted(id, ends) => {
                 self.links.on_accepted(id, ends, |link| needs!(self).worth(link), now)?
+            }
+            EngineEvent::Distrusted(id, distrust, bytes) => {
+                let cx = context!(self);
+                self.problems.on_distrusted(id, &distrust, bytes, cx)?;
+                self.links.close(id, CloseReason::Disconnected, now);
             }
             EngineEvent::Closed(id) => self.links.on_closed(id, now),
             EngineEvent::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),

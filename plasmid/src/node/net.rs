@@ -31,6 +31,7 @@ use crate::node::net::listeners::{LISTENER, Listeners};
 use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
+use crate::node::trust::Trust;
 use crate::sys::net::REFUSES_SLOWLY;
 use crate::sys::{MUST_READ_UNTIL_BLOCKED, Owned, show_warning, wall_clock};
 use crate::wake::wakeups::{Duty, NodeWaker, SiblingWrites as _};
@@ -72,6 +73,7 @@ pub(crate) struct Driver {
     _waker: Arc<dyn NodeWaker>,
     poll: Owned<Poll>,
     listeners: Listeners,
+    trust: Trust,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
     memory: SharedMemory,
@@ -96,6 +98,7 @@ impl Driver {
         host: &Host,
         mailbox: Arc<Mailbox>,
         listener: Option<std::net::TcpListener>,
+        trust: Trust,
         workers: Workers,
     ) -> io::Result<Self> {
         let cluster = host.read(|it| cluster_hash(&it.config().cluster));
@@ -113,6 +116,7 @@ impl Driver {
             _waker: waker,
             poll,
             listeners,
+            trust,
             started: Instant::now(),
             sockets: BTreeMap::new(),
             memory: SharedMemory::new(cluster.map_err(io::Error::other)?),
@@ -340,6 +344,9 @@ impl Driver {
             let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
             match socket.read(buffer) {
                 Ok(Some(len)) => {
+                    if let Err(distrust) = socket.check_user(self.trust, &buffer[..len]) {
+                        return self.report(EngineEvent::Distrusted(id, distrust, &buffer[..len]));
+                    }
                     self.report(EngineEvent::Received(id, &buffer[..len]))?;
                     if len < buffer.len() && !may_have_ended && !MUST_READ_UNTIL_BLOCKED {
                         return Ok(());

@@ -1,6 +1,6 @@
 //! The status that a node's background thread publishes, and that the program's threads read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -19,6 +19,10 @@ pub(crate) struct Status {
     pub(crate) addresses: Vec<SocketAddr>,
     /// Whether the node sends its changes to the other nodes of its machine through shared memory.
     pub(crate) has_ring: bool,
+    /// The users that have answered this node's calls, and that it does not trust.
+    pub(crate) other_users: BTreeSet<u32>,
+    /// Whether a port of this machine has not answered, as that of a frozen node.
+    pub(crate) has_silent_port: bool,
 }
 
 /// How far a node has come in finding its cluster.

@@ -58,6 +58,17 @@ impl Node {
         self.mailbox.status(|status| status.progress.is_rejected)
     }
 
+    /// The users that have answered this node's calls, and that it does not trust. `None` if a
+    /// local port may still hide a node.
+    #[doc(hidden)]
+    pub fn other_users(&self) -> Option<Vec<u32>> {
+        self.mailbox.status(|status| {
+            let has_searched = status.progress.is_settled || status.progress.is_rejected;
+            let users = status.other_users.iter().copied();
+            (has_searched && !status.has_silent_port).then(|| users.collect())
+        })
+    }
+
     /// The addresses at which nodes look for each other on one machine.
     #[doc(hidden)]
     pub fn local_ports() -> impl Iterator<Item = SocketAddr> {

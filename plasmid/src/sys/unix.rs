@@ -13,6 +13,8 @@ mod pipe;
 mod spawn;
 #[cfg(feature = "node")]
 mod stderr;
+#[cfg(all(feature = "node", target_os = "linux"))]
+pub(crate) mod users;
 
 pub(crate) use self::parking::{CAN_PARK, Parking};
 pub(crate) use self::pipe::{EndedPipe, HAS_PIPES, Pipe};

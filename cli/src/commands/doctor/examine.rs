@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid::{Config, Host, Mode};
+use plasmid::{Config, Host, Mode, Trust};
 
 use crate::connection::{Connection, Fault};
 use crate::text::now_ms;
@@ -33,6 +33,7 @@ pub(super) struct Examiner {
     pub(super) host: Host,
     pub(super) key: Option<Vec<u8>>,
     pub(super) timeout: Duration,
+    pub(super) trust: Trust,
 }
 
 impl Examiner {
@@ -40,7 +41,8 @@ impl Examiner {
         // Only an empty host learns exactly what the node holds. Without a key, the visitor's host
         // saves the transfer.
         let host = if self.key.is_some() { self.empty_host()? } else { self.host.clone() };
-        let round = Connection::open(&host, address, Mode::Pull, self.timeout)?.round()?;
+        let round =
+            Connection::open(&host, address, Mode::Pull, self.trust, self.timeout)?.round()?;
         let held = host.read(|host| {
             let write = host.view().shared_write(self.key.as_ref()?)?;
             let has_expired = write.end_ms.is_some_and(|end| now_ms() >= end);
@@ -49,7 +51,7 @@ impl Examiner {
             let writer = write.writer.to_vec();
             Some(Held { version, writer, len: value.map(<[u8]>::len) })
         })?;
-        let connection = Connection::open(&host, address, Mode::PushPull, self.timeout);
+        let connection = Connection::open(&host, address, Mode::PushPull, self.trust, self.timeout);
         let confirms = connection.and_then(|mut connection| connection.round()).is_ok();
         Ok(Examined { id: round.peer, clock_ahead_ms: round.clock_ahead_ms, held, confirms })
     }

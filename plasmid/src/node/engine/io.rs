@@ -12,6 +12,7 @@ use crate::error::Error;
 use crate::node::memory::Memory;
 use crate::node::seeds::Seed;
 use crate::node::status::Status;
+use crate::node::trust::Distrust;
 
 /// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
 /// The node must keep running, so that peers receive the host's last changes.
@@ -148,6 +149,8 @@ pub(crate) enum EngineEvent<'a> {
     /// The program has written to the host, or has called `wait_seen`.
     Woken,
     Received(LinkId, &'a [u8]),
+    /// The first bytes of a connection have come from a process that this node does not trust.
+    Distrusted(LinkId, Distrust, &'a [u8]),
     /// The driver has woken up, and siblings may have written to the ring.
     Rung,
     /// A [`RingStep`] has brought new memory, which replaces any other.

@@ -11,12 +11,13 @@ use crate::host::Host;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::freshness::Freshness;
-use crate::node::engine::io::{Action, Stored};
+use crate::node::engine::io::{Action, LinkId, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::refusals;
 use crate::node::status::{Progress, Status};
+use crate::node::trust::Distrust;
 
 #[derive(Debug, Default)]
 pub(super) struct Problems {
@@ -67,6 +68,7 @@ impl Problems {
         if current.problems.seeds != *discovery.problems() {
             current.problems.seeds.clone_from(discovery.problems());
         }
+        current.has_silent_port = !progress.has_met_peer && discovery.silent_port().is_some();
         current.progress = progress;
         current.addresses = addresses;
         current.has_ring = has_ring;
@@ -130,6 +132,30 @@ impl Problems {
         update(&mut current.problems.zones, zones);
         update(&mut current.problems.slow_link, freshness.problem());
         update(&mut current.problems.ring, ring);
+    }
+
+    /// Explains why the node drops a connection whose first `bytes` have arrived.
+    pub(super) fn on_distrusted(
+        &mut self,
+        id: LinkId,
+        distrust: &Distrust,
+        bytes: &[u8],
+        cx: &Context,
+    ) -> Result<(), Error> {
+        let cluster = cx.host.read(|host| host.config().cluster.clone())?;
+        let is_outbound = cx.links.get(id).is_some_and(Link::is_outbound);
+        // Other clusters scan the local ports, and other programs listen there.
+        let is_of_cluster = match is_outbound {
+            true => refusals::is_answer(bytes),
+            false => refusals::is_from_cluster(bytes, &cluster),
+        };
+        if is_of_cluster && let Some(warning) = refusals::explain_distrust(distrust) {
+            self.complain(warning, cx.now);
+            if is_outbound && let Distrust::OtherUser(user) = distrust {
+                self.current.other_users.insert(*user);
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {

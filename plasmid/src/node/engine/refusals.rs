@@ -9,6 +9,7 @@ use plasmid_core::internal::Warning;
 use plasmid_core::{Config, Error, Host, Process, Rounds};
 
 use crate::node::seeds::ports;
+use crate::node::trust::Distrust;
 
 /// Whether a connection from `remote` to `local` may belong to a scan of the local ports. The
 /// nodes of all clusters on this machine scan them, so refusals there are normal.
@@ -27,6 +28,11 @@ pub(super) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
     })
 }
 
+/// Whether `bytes` start with the hello of a stream. A node sends it only to its own cluster.
+pub(super) const fn is_answer(bytes: &[u8]) -> bool {
+    matches!(bytes, [1, _, ..])
+}
+
 /// Returns the message of a node that is alone, although programs on the local `ports` have closed
 /// its connections.
 pub(super) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
@@ -34,12 +40,32 @@ pub(super) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
         [port] => format!("a node on port {port} of this machine has"),
         _ => format!("{} nodes on this machine have", ports.len()),
     };
-    let secrets = if config.secrets.is_empty() { "no secret" } else { "a secret" };
+    let (secrets, advice) = match config.secrets.is_empty() {
+        true => ("no secret", ", and run both as the same user"),
+        false => ("a secret", ""),
+    };
     format!(
         "{who} refused this node, which has the cluster name '{}' and {secrets}: if it should \
-         join, check both",
+         join, check both{advice}",
         config.cluster.escape_ascii()
     )
+}
+
+/// Describes why a node without a secret has refused a process of its machine.
+pub(super) fn explain_distrust(distrust: &Distrust) -> Option<Warning> {
+    let text = match distrust {
+        Distrust::OtherUser(user) => format!(
+            "refused a process of the user {user}, because a node without a secret trusts only its \
+             own user: to form one cluster, give all nodes the same secret, without \
+             `accept_unsealed`. Otherwise choose another cluster name"
+        ),
+        Distrust::Unknown(error) => format!(
+            "refused a process of this machine, because its user is unknown ({error}): give all \
+             nodes the same secret"
+        ),
+        Distrust::Closed => return None,
+    };
+    Some(Warning::Other { subject: "other user".into(), text })
 }
 
 /// Describes why a connection from `remote` was refused, and how to fix it. Returns `None` if the

@@ -1,13 +1,13 @@
 //! A non-blocking TCP socket, with a buffer for the bytes that the kernel has not accepted yet.
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
-use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
 use socket2::SockRef;
 
 use crate::node::engine::io::{Ends, KEEP_ALIVE};
+use crate::node::trust::{self, Distrust, Trust};
 use crate::sys::Owned;
 use crate::sys::net::{keep_alive, limit_unsent};
 
@@ -21,15 +21,15 @@ pub(super) struct Socket {
     tcp: Owned<TcpStream>,
     /// Whether the TCP handshake is in progress.
     is_connecting: bool,
+    is_trusted: bool,
     /// The bytes to write, and the number of them that are written.
     unsent: (Vec<u8>, usize),
 }
 
 /// Returns the addresses of an open connection.
 pub(super) fn ends(tcp: &TcpStream) -> io::Result<Ends> {
-    // A dual-stack socket reports IPv4 addresses as IPv4-mapped IPv6 addresses.
-    let plain = |address: SocketAddr| (address.ip().to_canonical(), address.port()).into();
-    Ok(Ends { remote: plain(tcp.peer_addr()?), local: plain(tcp.local_addr()?) })
+    let (local, remote) = trust::ends(&SockRef::from(tcp))?;
+    Ok(Ends { local, remote })
 }
 
 impl Socket {
@@ -42,7 +42,7 @@ impl Socket {
     ) -> io::Result<Self> {
         let mut tcp = Owned::closed_on_fork(tcp);
         registry.register(&mut *tcp, token, Interest::READABLE | Interest::WRITABLE)?;
-        let socket = Socket { tcp, is_connecting, unsent: (Vec::new(), 0) };
+        let socket = Socket { tcp, is_connecting, is_trusted: false, unsent: (Vec::new(), 0) };
         if !is_connecting {
             socket.set_options();
         }
@@ -78,6 +78,18 @@ impl Socket {
         self.is_connecting = false;
         self.set_options();
         Ok(Some(ends))
+    }
+
+    /// Checks the user at the other end, if `bytes` are the first that have arrived.
+    pub(super) fn check_user(&mut self, trust: Trust, bytes: &[u8]) -> Result<(), Distrust> {
+        if !self.is_trusted
+            && let Err(distrust) = trust.check(&SockRef::from(&*self.tcp))
+            && !distrust.is_sudo(bytes)
+        {
+            return Err(distrust);
+        }
+        self.is_trusted = true;
+        Ok(())
     }
 
     /// Whether some bytes wait until the socket is writable.

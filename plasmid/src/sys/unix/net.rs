@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader};
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use nix::sys::resource::{Resource, getrlimit};
@@ -49,23 +49,58 @@ pub(crate) fn machine() -> Option<String> {
     Some(kernel + &std::fs::read_link("/proc/thread-self/ns/net").ok()?.to_string_lossy())
 }
 
-/// The addresses on which sockets listen with this port, as far as the system tells.
-pub(crate) fn listeners_on(port: u16) -> Vec<IpAddr> {
-    let tables = ["tcp", "tcp6"].map(|name| File::open(format!("/proc/thread-self/net/{name}")));
-    // The listeners come first, after a heading.
-    let rows = |table| BufReader::new(table).lines().skip(1).map_while(|it| listener(&it.ok()?));
-    let all = tables.into_iter().flatten().flat_map(rows);
-    all.filter(|(_, other)| *other == port).map(|(ip, _)| ip).collect()
+/// A TCP socket, as Linux describes it.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Row {
+    pub(super) local: SocketAddr,
+    pub(super) remote: SocketAddr,
+    pub(super) state: u8,
+    pub(super) user: u32,
+    /// 0 if no process has the socket open.
+    pub(super) inode: u32,
 }
 
-/// Reads a row such as `0: 0100007F:1D67 00000000:0000 0A`, if its state is that of a listener.
-fn listener(row: &str) -> Option<(IpAddr, u16)> {
-    let [_, local, _, "0A", ..] = Vec::from_iter(row.split_whitespace())[..] else { return None };
-    let (ip, port) = local.split_once(':')?;
+impl Row {
+    /// Reads a line such as `0: 0100007F:1D67 00000000:0000 0A 0:0 0:0 0 1000 0 4711`.
+    fn parse(line: &str) -> Option<Row> {
+        let fields = Vec::from_iter(line.split_whitespace());
+        let [_, local, remote, state, _, _, _, user, _, inode, ..] = fields[..] else {
+            return None;
+        };
+        Some(Row {
+            local: parse_address(local)?,
+            remote: parse_address(remote)?,
+            state: u8::from_str_radix(state, 16).ok()?,
+            user: user.parse().ok()?,
+            inode: inode.parse().ok()?,
+        })
+    }
+
+    pub(super) const fn is_listener(&self) -> bool {
+        self.state == 0x0a
+    }
+}
+
+fn parse_address(text: &str) -> Option<SocketAddr> {
+    let (ip, port) = text.split_once(':')?;
     let word = |at: usize| Some(u32::from_str_radix(ip.get(at..at + 8)?, 16).ok()?.to_ne_bytes());
     let bytes = Vec::from_iter([0, 8, 16, 24].into_iter().map_while(word).flatten());
     let ip = <[u8; 16]>::try_from(bytes).map_or(IpAddr::from(word(0)?), IpAddr::from);
-    Some((ip.to_canonical(), u16::from_str_radix(port, 16).ok()?))
+    Some((ip.to_canonical(), u16::from_str_radix(port, 16).ok()?).into())
+}
+
+/// The tables of the TCP sockets for IPv4 and IPv6, as far as the system has them. In each, the
+/// listeners come first.
+pub(super) fn tcp_tables() -> impl Iterator<Item = impl Iterator<Item = Row>> {
+    let tables = ["tcp", "tcp6"].map(|name| File::open(format!("/proc/thread-self/net/{name}")));
+    let rows = |table| BufReader::new(table).lines().skip(1).map_while(|it| Row::parse(&it.ok()?));
+    tables.into_iter().flatten().map(rows)
+}
+
+/// The addresses on which sockets listen with this port, as far as the system tells.
+pub(crate) fn listeners_on(port: u16) -> Vec<IpAddr> {
+    let all = tcp_tables().flat_map(|rows| rows.take_while(Row::is_listener));
+    all.filter(|row| row.local.port() == port).map(|row| row.local.ip()).collect()
 }
 
 /// On Linux, limits the unsent bytes in the kernel, but not the sent ones that await an

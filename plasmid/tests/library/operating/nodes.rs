@@ -121,7 +121,7 @@ fn a_node_reports_why_a_seed_does_not_answer() -> Result<(), Error> {
     let address = seed.addresses()[0].to_string();
     let closed = format!(
         "{address} has closed the connection: give both nodes the same cluster name and the same \
-         secrets, but different ids"
+         secrets, but different ids. Without a secret, also run them as one user"
     );
     let other = undiscoverable("others", Some(&secret), &[&address])?;
     assert_eq!(reason(&other), closed);

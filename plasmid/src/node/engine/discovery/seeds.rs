@@ -247,11 +247,12 @@ pub(super) fn explain_close(reason: CloseReason, is_machine: bool) -> String {
         _ if is_machine => {
             "has closed the connection, and no other port there leads to this cluster. If that \
              node should be a member, give both the same cluster name and the same secrets, but \
-             different ids. Otherwise start a node of this cluster there"
+             different ids. Without a secret, also run them as one user. Otherwise start a node of \
+             this cluster there"
         }
         _ => {
             "has closed the connection: give both nodes the same cluster name and the same \
-             secrets, but different ids"
+             secrets, but different ids. Without a secret, also run them as one user"
         }
     };
     text.to_owned()
