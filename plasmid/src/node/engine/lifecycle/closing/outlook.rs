@@ -90,8 +90,10 @@ impl Outlook {
         let is_returning = |link: &Link| link.rounds() == 0 && !cx.health.is_late(link.id);
         let is_alone = cx.host.read(plasmid_core::Host::others_alive)? == 0
             && !member_links(cx).any(is_returning);
-        let failed = member.and_then(|id| cx.roster.with_id(&id)).filter(|_| is_alone);
-        let untried = failed.map(|it| view.discovery.untried(it)).unwrap_or_default();
+        let untried = match member.and_then(|id| cx.roster.with_id(&id)) {
+            Some(failed) if is_alone => view.discovery.untried(failed),
+            _ => Vec::new(),
+        };
         let peers = if survivor.is_none() {
             let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
             // The peer may need this node's confirmation too, which a round gives to both ends.
