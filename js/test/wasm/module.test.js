@@ -70,8 +70,8 @@ test('text and bytes of any length arrive unchanged, directly and through Node-A
 
 test('a direct call has the results and the errors of Node-API', () => {
   const host = new Host('a', { keyBytes: 3 })
-  assert.equal(host.set('key', '\ud800'), 1)
-  assert.equal(host.get('key', { participant: 'a' }), '\ufffd')
+  assert.equal(host.set('key', '💀'), 1)
+  assert.equal(host.get('key', { participant: 'a' }), '💀')
   for (const encoding of ['utf8', 'buffer']) {
     for (const participant of ['', 'b']) {
       assert.equal(host.get('key', { participant, encoding }), undefined)
