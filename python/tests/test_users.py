@@ -13,7 +13,10 @@ from common import Program, wait_until
 
 import plasmid
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="SKIPPED: this test needs root")
+pytestmark = [
+    pytest.mark.linux,
+    pytest.mark.skipif(os.geteuid() != 0, reason="SKIPPED: this test needs root"),
+]
 
 ALICE, BOB, ROOT = 1001, 1002, 0
 
