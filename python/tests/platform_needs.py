@@ -10,6 +10,7 @@ _NEED_LINUX = {
     "test_many_readers.py::test_each_reader_gets_the_message[threads]": "to block without a pipe",
     "test_node.py::test_closed_nodes_leave_no_thread": "/proc",
     "test_node.py::test_a_node_finds_seeds": "the address 127.0.0.2",
+    "test_users.py": "the user of a socket",
 }
 _NEED_UNIX = {
     "test_adapters.py::test_a_raised_signal": "signals",

@@ -13,11 +13,6 @@ from common import Program, wait_until
 
 import plasmid
 
-pytestmark = [
-    pytest.mark.linux,
-    pytest.mark.skipif(os.geteuid() != 0, reason="SKIPPED: this test needs root"),
-]
-
 ALICE, BOB, ROOT = 1001, 1002, 0
 
 PROGRAM = """
@@ -42,6 +37,8 @@ Call = Callable[[str], Any]
 @pytest.fixture
 def start(cluster: str) -> Iterator[Callable[..., Call]]:
     """Return a function that starts a process of a user. That evaluates expressions."""
+    if os.geteuid() != 0:
+        pytest.skip("SKIPPED: this test needs root")
 
     def start(user: int, options: str | None = "", before: str = "None") -> Call:
         program = stack.enter_context(Program(PROGRAM))
