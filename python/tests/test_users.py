@@ -63,6 +63,7 @@ def problems(call: Call) -> str:
 @pytest.mark.parametrize("other", [BOB, ROOT])
 def test_two_users_form_two_clusters(start: Callable[..., Call], other: int) -> None:
     first = {user: start(user) for user in (ALICE, other)}
+    wait_until(lambda: f"refused a process of the user {other}" in problems(first[ALICE]))
     for user, call in first.items():
         assert call(f"node.shared.get('owner'), node.shared.set('owner', {user})")[0] is None
     second = {user: start(user) for user in first}
@@ -73,7 +74,6 @@ def test_two_users_form_two_clusters(start: Callable[..., Call], other: int) -> 
         for call in first[user], second[user]:
             assert call("dict(node.shared)") == {"owner": str(user), "more": str(user)}
             assert call("len(node.members()), node.stats()['siblings_without_ring']") == (2, 0)
-    wait_until(lambda: f"refused a process of the user {ALICE}" in problems(first[other]))
 
 
 @pytest.mark.parametrize("options", [f"secrets=[{plasmid.new_secret()!r}]", "listen='127.0.0.1'"])
