@@ -1,5 +1,6 @@
 //! The command and the agent, on a machine with several users.
 
+use std::ffi::OsStr;
 use std::fs::{self, Permissions};
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::TcpListener;
@@ -10,16 +11,23 @@ use std::process::{Child, Command, Stdio};
 use plasmid::Node;
 use tempfile::TempDir;
 
-use crate::cluster::{Cluster, Ran, eventually, finish, signal};
+use crate::cluster::{Ran, eventually, finish, signal};
 
 const ROOT: u32 = 0;
 const ALICE: u32 = 1001;
 const BOB: u32 = 1002;
 
-/// A copy of the command that all users can run, and the name of a cluster.
+/// A copy of the command that all users can run, and a network that no other test uses.
 struct Machine {
     directory: TempDir,
-    cluster: String,
+    /// The process that keeps the network namespace. It ends with its standard input.
+    keeper: Child,
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        let _ = self.keeper.wait();
+    }
 }
 
 struct Agent {
@@ -34,12 +42,6 @@ impl Drop for Agent {
     }
 }
 
-fn as_user(user: u32, mut command: Command) -> Command {
-    command.env_clear().uid(user).gid(user).current_dir("/");
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command
-}
-
 impl Machine {
     fn new() -> Machine {
         let directory = TempDir::new().expect("a directory");
@@ -48,12 +50,25 @@ impl Machine {
         let mut copy = Command::new("install");
         copy.arg(env!("CARGO_BIN_EXE_plasmid")).arg(directory.path());
         assert!(copy.status().expect("install").success());
-        Machine { directory, cluster: Cluster::of(0).name }
+        let mut keeper = Command::new("unshare");
+        keeper.args(["--net", "sh", "-c", "ip link set lo up && echo && exec cat"]);
+        let mut keeper = keeper.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("sh");
+        keeper.stdout.as_mut().expect("a pipe").read_exact(&mut [0]).expect("a namespace");
+        Machine { directory, keeper }
+    }
+
+    fn program(&self, user: u32, program: impl AsRef<OsStr>) -> Command {
+        let mut command = Command::new("/usr/bin/nsenter");
+        command.arg(format!("--net=/proc/{}/ns/net", self.keeper.id()));
+        command.arg(format!("--setuid={user}")).arg(format!("--setgid={user}")).arg(program);
+        command.env_clear().current_dir("/");
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
     }
 
     fn command(&self, user: u32, line: &str) -> Command {
-        let mut command = as_user(user, Command::new(self.directory.path().join("plasmid")));
-        command.env("PLASMID_CLUSTER", &self.cluster).args(line.split(' '));
+        let mut command = self.program(user, self.directory.path().join("plasmid"));
+        command.env("PLASMID_CLUSTER", "shop").args(line.split(' '));
         command
     }
 
@@ -70,16 +85,14 @@ impl Machine {
         let port = start["page"].as_str().and_then(|url| url.rsplit(':').next()).expect("a page");
         Agent { port: port.replace('/', ""), child }
     }
-}
 
-impl Agent {
     /// Returns the reply to a request of this user.
-    fn get(&self, user: u32, path: &str, token: &str) -> String {
+    fn get(&self, agent: &Agent, user: u32, path: &str, token: &str) -> String {
         let request = format!(
             "GET {path} HTTP/1.0\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n"
         );
-        let script = format!("exec 3<>/dev/tcp/127.0.0.1/{}; cat >&3; cat <&3", self.port);
-        let mut bash = as_user(user, Command::new("/bin/bash"));
+        let script = format!("exec 3<>/dev/tcp/127.0.0.1/{}; cat >&3; cat <&3", agent.port);
+        let mut bash = self.program(user, "/bin/bash");
         finish(bash.args(["-c", &script]), request.as_bytes()).ok()
     }
 }
@@ -145,8 +158,11 @@ fn the_command_names_no_key_to_the_listener_of_another_user() {
     let listener = Node::local_ports().filter_map(|at| TcpListener::bind(at).ok()).last();
     let listener = listener.expect("a free port");
     let seed = listener.local_addr().expect("an address");
-    let line = format!("get session-4711 --seed {seed}");
-    let mut command = machine.command(ALICE, &line).spawn().expect("the command starts");
+    // The command stays in the network of this process, which has the listener.
+    let mut command = Command::new(machine.directory.path().join("plasmid"));
+    command.args(["get", "session-4711", "--cluster", "nobody's", "--seed", &seed.to_string()]);
+    command.env_clear().uid(ALICE).current_dir("/").stderr(Stdio::null());
+    let mut command = command.spawn().expect("the command starts");
     let mut sent = Vec::new();
     listener.set_nonblocking(true).expect("a listener");
     eventually("the command ends", || {
@@ -184,14 +200,20 @@ fn the_agent_shows_keys_to_other_users_only_with_its_token() {
     finish(machine.command(BOB, "set password hunter2").envs([secrets]), b"").ok();
 
     let path = "/shared?key=password";
-    assert!([ALICE, ROOT].iter().all(|user| agent.get(*user, path, "").contains("hunter2")));
+    assert!(
+        [ALICE, ROOT].iter().all(|user| machine.get(&agent, *user, path, "").contains("hunter2"))
+    );
     for path in [path, "/", "/changes", "/own?member=a&key=b"] {
-        let reply = agent.get(BOB, path, "");
+        let reply = machine.get(&agent, BOB, path, "");
         assert!(reply.contains(" 403 ") && reply.contains("Refused the user 1002"), "{reply}");
     }
-    assert!(["/healthz", "/metrics"].iter().all(|path| agent.get(BOB, path, "").contains(" 200 ")));
+    assert!(
+        ["/healthz", "/metrics"]
+            .iter()
+            .all(|path| machine.get(&agent, BOB, path, "").contains(" 200 "))
+    );
 
     let agent = machine.agent(ALICE, &[secrets, ("PLASMID_HTTP_TOKEN", token)]);
-    eventually("the key", || agent.get(BOB, path, token).contains("hunter2"));
-    assert!(agent.get(BOB, path, "").contains(" 401 "));
+    eventually("the key", || machine.get(&agent, BOB, path, token).contains("hunter2"));
+    assert!(machine.get(&agent, BOB, path, "").contains(" 401 "));
 }
