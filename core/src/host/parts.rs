@@ -5,6 +5,7 @@
 //! are built. A *push* delivers changes outside of a round. *Broadcasts* are the program's own
 //! messages, which travel as updates of their sender's map.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -33,6 +34,7 @@ use crate::warnings::warning::Warning;
 use crate::wire::call::{CallSection, StartStage};
 use crate::wire::deadlines::Deadline;
 use crate::wire::delta::ParticipantDelta;
+use crate::wire::entry::Entry;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerPage, Span};
 use crate::wire::message::{Kind, Message, Sender};
@@ -170,10 +172,19 @@ fn add_deadlines(state: &mut State, updates: &ParticipantDelta<'_>, lines: &[Dea
     let up_to = |version| lines.partition_point(|it| (it.short, it.version) <= (short, version));
     let lines = &lines[up_to(updates.from)..up_to(last)];
     if !lines.is_empty()
-        && state.copies.other(short).is_some_and(|copy| copy.generation == updates.generation)
+        && let Some(copy) = state.copies.other(short)
+        && copy.generation == updates.generation
         && let Some(now_ms) = state.env.running_ms()
     {
-        state.copies_mut().add_deadlines(short, lines, now_ms);
+        // A deadline holds only for the entry that comes with it. No checksum would repair a forged
+        // deadline of a true entry.
+        let is_held =
+            |entry: &Entry<'_>| copy.log.at(entry.version).is_some_and(|it| it.body == entry.body);
+        let entries = updates.entries.clone().filter(is_held).map(|entry| entry.version);
+        let versions = BTreeSet::from_iter(entries.chain(updates.fragment.map(|it| it.version)));
+        let lines =
+            Vec::from_iter(lines.iter().filter(|it| versions.contains(&it.version)).copied());
+        state.copies_mut().add_deadlines(short, &lines, now_ms);
     }
 }
 
