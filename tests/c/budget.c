@@ -41,6 +41,8 @@ static void the_capacity_is_the_budget(void) {
 
 // The answer can overwrite any part of the message.
 static void out_may_overlap_data(void) {
+  // An answer has the uptime of its host, so stop the clock.
+  OK(plasmid_host_tick(b, 1700000000000));
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
   char syn[512], alone[512];
   size_t syn_len = 0, alone_len = 0;
