@@ -180,7 +180,7 @@ fn add_deadlines(state: &mut State, updates: &ParticipantDelta<'_>, lines: &[Dea
         // deadline of a true entry.
         let is_held =
             |entry: &Entry<'_>| copy.log.at(entry.version).is_some_and(|it| it.body == entry.body);
-        let entries = updates.entries.clone().filter(is_held).map(|entry| entry.version);
+        let entries = updates.entries.filter(is_held).map(|entry| entry.version);
         let versions = BTreeSet::from_iter(entries.chain(updates.fragment.map(|it| it.version)));
         let lines =
             Vec::from_iter(lines.iter().filter(|it| versions.contains(&it.version)).copied());
