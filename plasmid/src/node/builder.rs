@@ -168,7 +168,7 @@ impl NodeBuilder {
         NodeBuilder { scope: Some(scope), ..self }
     }
 
-    /// Makes the node a part of the command, with this trust in place of that of its options.
+    /// Sets the users that the command trusts. Under root, this also marks the id with `SUDO`.
     #[doc(hidden)]
     pub fn trust(self, trust: Trust) -> Self {
         NodeBuilder { trust: Some(trust), ..self }

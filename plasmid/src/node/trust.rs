@@ -1,4 +1,4 @@
-//! Decides by its user whether to trust a process of this machine that has shown no secret.
+//! Without a secret, a node trusts a process of its machine only if that has the right user.
 
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
@@ -86,7 +86,7 @@ impl Trust {
         }
     }
 
-    /// Whether every process is trusted that listens on a default port.
+    /// Whether all listeners on the default ports belong to a trusted user.
     pub(super) fn admits_all_listeners(self) -> bool {
         self == Trust::Anyone || users::of_listeners(ports()).all(|user| self.admits(user))
     }

@@ -149,7 +149,8 @@ fn the_last_node_closes_without_an_error_however_the_others_have_ended() {
         let mut all = Vec::from_iter(0..cluster.nodes.len());
         let mut cluster = cluster.settle_with(all.clone());
         rng.shuffle(&mut all);
-        let (last, others) = (all[0], &all[1..]);
+        let last = all[0];
+        let others = &all[1..];
         cluster.set_flag(all[rng.usize(..all.len())], "flag");
         cluster.advance_randomly(0..3_000, MS);
         if rng.bool() {
