@@ -1,6 +1,9 @@
 //! Real gossipers on a simulated [`Network`].
 
+pub mod link;
 pub mod network;
+pub mod sharing;
+pub mod tcp;
 
 use std::time::Duration;
 

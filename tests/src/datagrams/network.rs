@@ -4,6 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fastrand::Rng;
 
+use super::link::Link;
+use super::tcp::{Feedback, SEGMENT_BYTES, TcpFlow};
+
 /// A process on the network. Its address is its index.
 pub trait Process {
     /// Handles a datagram.
@@ -30,68 +33,10 @@ pub struct Datagram {
 /// The name of a service. Each datagram to it reaches a random running process.
 pub const SERVICE: usize = 9_000;
 
-/// NAT admits the datagrams of an address for this long after the last datagram to it.
-const NAT_MS: u64 = 30_000;
-
-/// What connects one process with the network. By default, it has no limits.
-#[derive(Clone, Debug, Default)]
-pub struct Link {
-    /// The bytes that leave in a second. The rest waits in a queue.
-    pub upload: Option<u64>,
-    /// Likewise, the bytes that arrive.
-    pub download: Option<u64>,
-    /// A datagram that would wait longer in a queue is lost.
-    pub queue_ms: Option<u64>,
-    /// The further time that each datagram takes, in both directions.
-    pub delay_ms: u64,
-    /// Longer datagrams are lost in both directions.
-    pub mtu: Option<usize>,
-    /// Whether only the addresses to which the process has recently sent can reach it.
-    pub has_nat: bool,
-    /// The processes of one site reach each other despite NAT.
-    pub site: Option<u8>,
-    /// The times at which the two queues are empty.
-    uploads_until: u64,
-    downloads_until: u64,
-    /// Behind NAT, the time of the last datagram to each address.
-    sent_at: BTreeMap<usize, u64>,
-}
-
-impl Link {
-    /// Returns the time at which a datagram has left, unless it is lost.
-    fn send(&mut self, datagram: &Datagram, now_ms: u64) -> Option<u64> {
-        if self.has_nat {
-            self.sent_at.insert(datagram.to, now_ms);
-        }
-        self.uploads_until = self.pass(datagram, self.upload, self.uploads_until, now_ms)?;
-        Some(self.uploads_until)
-    }
-
-    /// Returns the time at which a datagram from `site` has arrived, unless it is lost.
-    fn receive(&mut self, datagram: &Datagram, site: Option<u8>, now_ms: u64) -> Option<u64> {
-        let is_local = site.is_some() && site == self.site;
-        if self.has_nat && !is_local && self.sent_at.get(&datagram.from)? + NAT_MS < now_ms {
-            return None;
-        }
-        self.downloads_until = self.pass(datagram, self.download, self.downloads_until, now_ms)?;
-        Some(self.downloads_until)
-    }
-
-    /// Returns the time at which a datagram has passed a queue that is busy until `busy_ms`.
-    fn pass(
-        &self,
-        datagram: &Datagram,
-        speed: Option<u64>,
-        busy_ms: u64,
-        now_ms: u64,
-    ) -> Option<u64> {
-        let len = datagram.bytes.len();
-        let is_too_long = self.mtu.is_some_and(|mtu| len > mtu);
-        if is_too_long || self.queue_ms.is_some_and(|max_ms| busy_ms > now_ms + max_ms) {
-            return None;
-        }
-        Some(busy_ms.max(now_ms) + speed.map_or(0, |speed| len as u64 * 1000 / speed))
-    }
+enum Arrival {
+    Datagram(Datagram),
+    /// For the sender of the flow at this position.
+    Feedback(usize, Feedback),
 }
 
 /// Processes, and the datagrams between them. The same seed gives the same run.
@@ -106,12 +51,16 @@ pub struct Network<P> {
     pub loss: Box<dyn Fn(usize, usize) -> f64>,
     /// The bytes that each process has sent.
     pub sent: Vec<u64>,
+    /// The bytes of each process that were lost.
+    pub lost: Vec<u64>,
+    /// The downloads of other programs, which share the links.
+    pub flows: Vec<TcpFlow>,
     /// If set, this collects all datagrams.
     pub log: Option<Vec<Datagram>>,
     rng: Rng,
     links: BTreeMap<usize, Link>,
-    /// The datagrams under way, by their time of arrival and a serial number.
-    flying: BTreeMap<(u64, u64), Datagram>,
+    /// What is under way, by its time of arrival and a serial number.
+    flying: BTreeMap<(u64, u64), Arrival>,
     serial: u64,
     /// The timeouts of the running processes, by address and by time.
     due: BTreeMap<usize, u64>,
@@ -127,6 +76,8 @@ impl<P: Process> Network<P> {
             delay_ms: (10, 10),
             loss: Box::new(|_, _| 0.0),
             sent: Vec::new(),
+            lost: Vec::new(),
+            flows: Vec::new(),
             log: None,
             links: BTreeMap::new(),
             rng: Rng::with_seed(seed),
@@ -141,6 +92,7 @@ impl<P: Process> Network<P> {
     pub fn add(&mut self, process: P) {
         self.processes.push(process);
         self.sent.push(0);
+        self.lost.push(0);
         self.pump(self.processes.len() - 1);
     }
 
@@ -159,8 +111,11 @@ impl<P: Process> Network<P> {
     /// Sends what a process has to send, and sets its timer.
     pub fn pump(&mut self, from: usize) {
         for (to, bytes) in self.processes[from].transmit(self.now_ms) {
-            self.sent[from] += bytes.len() as u64;
-            self.send(Datagram { from, to, bytes });
+            let len = bytes.len() as u64;
+            self.sent[from] += len;
+            if !self.try_send(Datagram { from, to, bytes }) {
+                self.lost[from] += len;
+            }
         }
         self.stop(from);
         let due = self.now_ms + self.processes[from].timeout_ms().max(1);
@@ -174,23 +129,61 @@ impl<P: Process> Network<P> {
     }
 
     /// Puts a datagram on its way.
-    pub fn send(&mut self, mut datagram: Datagram) {
+    pub fn send(&mut self, datagram: Datagram) {
+        self.try_send(datagram);
+    }
+
+    /// Returns whether the datagram will arrive.
+    fn try_send(&mut self, mut datagram: Datagram) -> bool {
         self.log.iter_mut().for_each(|log| log.push(datagram.clone()));
         if datagram.to == SERVICE {
             datagram.to = self.rng.choice(self.due.keys()).copied().unwrap_or(datagram.from);
         }
-        let now_ms = self.now_ms;
-        let site = self.link(datagram.from).site;
-        if self.rng.f64() >= (self.loss)(datagram.from, datagram.to)
-            && let Some(sent_at) = self.link(datagram.from).send(&datagram, now_ms)
-            && let Some(received_at) = self.link(datagram.to).receive(&datagram, site, now_ms)
-        {
-            self.serial += 1;
-            let far_ms = self.link(datagram.from).delay_ms + self.link(datagram.to).delay_ms;
-            let delay_ms = far_ms + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
-            let at = sent_at.max(received_at) + delay_ms;
-            self.flying.insert((at, self.serial), datagram);
+        let (from, to, now_ms) = (datagram.from, datagram.to, self.now_ms);
+        let site = self.link(from).site;
+        if self.rng.f64() < (self.loss)(from, to) {
+            return false;
         }
+        self.link(from).open_nat(to, now_ms);
+        let len = datagram.bytes.len();
+        let is_admitted = self.link(to).admits(from, site, now_ms);
+        let Some(at) = self.carry(from, to, len, is_admitted) else { return false };
+        self.schedule(at, Arrival::Datagram(datagram));
+        true
+    }
+
+    /// Starts an endless download over the links of two addresses. Only these links lose its bytes.
+    pub fn start_tcp(&mut self, from: usize, to: usize) {
+        self.flows.push(TcpFlow::new(from, to));
+        self.pump_tcp(self.flows.len() - 1);
+    }
+
+    fn pump_tcp(&mut self, flow: usize) {
+        let TcpFlow { from, to, .. } = self.flows[flow];
+        let way_ms = self.link(from).delay_ms + self.link(to).delay_ms + self.delay_ms.0;
+        while self.flows[flow].may_send() {
+            let arrives_at = self.carry(from, to, SEGMENT_BYTES, true);
+            let (at, feedback) = self.flows[flow].on_sent(arrives_at, way_ms, self.now_ms);
+            self.schedule(at, Arrival::Feedback(flow, feedback));
+        }
+    }
+
+    /// Returns the time at which `len` bytes have passed two links, unless they are lost. They load
+    /// the first link even if NAT has not admitted them to the second.
+    fn carry(&mut self, from: usize, to: usize, len: usize, is_admitted: bool) -> Option<u64> {
+        let now_ms = self.now_ms;
+        let sent_at = self.link(from).send(len, now_ms)?;
+        if !is_admitted {
+            return None;
+        }
+        let received_at = self.link(to).receive(len, now_ms)?;
+        let far_ms = self.link(from).delay_ms + self.link(to).delay_ms;
+        Some(sent_at.max(received_at) + far_ms + self.rng.u64(self.delay_ms.0..=self.delay_ms.1))
+    }
+
+    fn schedule(&mut self, at: u64, arrival: Arrival) {
+        self.serial += 1;
+        self.flying.insert((at, self.serial), arrival);
     }
 
     /// Runs the next event up to `end_ms`, and returns its process.
@@ -198,12 +191,19 @@ impl<P: Process> Network<P> {
         let (due, sleeper) = self.timers.first().copied().unwrap_or((u64::MAX, 0));
         while let Some(first) = self.flying.first_entry().filter(|it| it.key().0 <= due.min(end_ms))
         {
-            let ((at, _), Datagram { from, to, bytes }) = first.remove_entry();
-            if self.due.contains_key(&to) {
-                self.now_ms = at;
-                self.processes[to].receive(&bytes, from, at);
-                self.pump(to);
-                return Some(to);
+            let ((at, _), arrival) = first.remove_entry();
+            self.now_ms = at;
+            match arrival {
+                Arrival::Datagram(Datagram { from, to, bytes }) if self.due.contains_key(&to) => {
+                    self.processes[to].receive(&bytes, from, at);
+                    self.pump(to);
+                    return Some(to);
+                }
+                Arrival::Datagram(_) => {}
+                Arrival::Feedback(flow, feedback) => {
+                    self.flows[flow].on_feedback(feedback, at);
+                    self.pump_tcp(flow);
+                }
             }
         }
         self.now_ms = due.min(end_ms);
