@@ -158,6 +158,11 @@ impl<P: Process> Network<P> {
         self.pump_tcp(self.flows.len() - 1);
     }
 
+    /// Ends the downloads to an address.
+    pub fn stop_tcp(&mut self, to: usize) {
+        self.flows.iter_mut().filter(|flow| flow.to == to).for_each(|flow| flow.has_ended = true);
+    }
+
     fn pump_tcp(&mut self, flow: usize) {
         let TcpFlow { from, to, .. } = self.flows[flow];
         let way_ms = self.link(from).delay_ms + self.link(to).delay_ms + self.delay_ms.0;

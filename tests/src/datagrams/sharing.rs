@@ -191,6 +191,20 @@ pub fn race_with_tcp(site: &mut Site, is_tcp_first: bool) -> (u64, u64) {
     site.speeds(RACE_MS)
 }
 
+/// Returns the time for `megabytes` to each device, if each has a link of its own with 4 Mbit/s and
+/// a round trip of 40 ms. A part of all datagrams is lost by chance.
+pub fn load_with_random_loss(seed: u64, devices: usize, megabytes: usize, loss: f64) -> u64 {
+    let wide = Bottleneck { speed: 1_000_000_000, queue_ms: 100, has_policer: false, trip_ms: 40 };
+    let site = &mut Site::new(seed, devices, wide);
+    for at in 1..=devices {
+        site.net.link(at).download = Some(500_000);
+        site.net.link(at).queue_ms = Some(100);
+    }
+    site.net.loss = Box::new(move |_, _| loss);
+    site.publish("file", megabytes, 1_000_000);
+    site.await_values("file", megabytes, 1_000_000, MAX_MS).expect("the files")
+}
+
 /// A link of 8 Mbit/s, whose modem has a long queue.
 pub const MODEM: Bottleneck =
     Bottleneck { speed: 1_000_000, queue_ms: 300, has_policer: false, trip_ms: 30 };

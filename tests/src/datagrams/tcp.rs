@@ -4,9 +4,11 @@
 pub(super) const SEGMENT_BYTES: usize = 1448;
 
 const FIRST_WINDOW: f64 = 10.0;
-const MIN_WINDOW: f64 = 2.0;
 
-/// A loss at the smallest window costs a timeout. This is the shortest one of Linux.
+/// A smaller window is too small for a fast retransmission, so a loss costs a timeout.
+const MIN_FAST_WINDOW: f64 = 3.0;
+
+/// The shortest timeout of Linux.
 const TIMEOUT_MS: u64 = 200;
 
 /// A download from one address to another. No process has to run at either.
@@ -16,6 +18,7 @@ pub struct TcpFlow {
     pub received: u64,
     pub(super) from: usize,
     pub(super) to: usize,
+    pub(super) has_ended: bool,
     window: f64,
     /// The window doubles in each round trip until it has this size.
     threshold: f64,
@@ -24,6 +27,8 @@ pub struct TcpFlow {
     shrunk_at: u64,
     /// The time at which the last segment was or will be acknowledged.
     acked_at: u64,
+    /// Whether the sender waits for a timeout, and sends nothing meanwhile.
+    is_stalled: bool,
 }
 
 /// What the sender learns about a segment.
@@ -39,16 +44,18 @@ impl TcpFlow {
             received: 0,
             from,
             to,
+            has_ended: false,
             window: FIRST_WINDOW,
             threshold: f64::INFINITY,
             under_way: 0,
             shrunk_at: 0,
             acked_at: 0,
+            is_stalled: false,
         }
     }
 
     pub(super) fn may_send(&self) -> bool {
-        (self.under_way as f64) < self.window.floor()
+        !self.has_ended && !self.is_stalled && (self.under_way as f64) < self.window.floor()
     }
 
     /// Records a segment, which `arrives_at` its receiver or is lost. The way back takes `way_ms`.
@@ -62,7 +69,8 @@ impl TcpFlow {
         self.under_way += 1;
         let feedback = Feedback { sent_at: now_ms, is_lost: arrives_at.is_none() };
         let Some(arrives_at) = arrives_at else {
-            let wait_ms = if self.window <= MIN_WINDOW { TIMEOUT_MS } else { 0 };
+            self.is_stalled = self.window < MIN_FAST_WINDOW;
+            let wait_ms = if self.is_stalled { TIMEOUT_MS } else { 0 };
             return (self.acked_at.max(now_ms + 2 * way_ms) + wait_ms + 1, feedback);
         };
         self.acked_at = arrives_at + way_ms;
@@ -76,8 +84,9 @@ impl TcpFlow {
             self.window += if self.window < self.threshold { 1.0 } else { 1.0 / self.window };
         } else if feedback.sent_at >= self.shrunk_at {
             self.shrunk_at = now_ms;
-            self.window = (self.window / 2.0).max(MIN_WINDOW);
-            self.threshold = self.window;
+            self.threshold = (self.window / 2.0).max(2.0);
+            self.window = if self.is_stalled { 1.0 } else { self.threshold };
         }
+        self.is_stalled &= self.under_way > 0;
     }
 }
