@@ -17,13 +17,14 @@
 mod receiver;
 mod sender;
 mod trip;
-mod window;
+pub(crate) mod window;
 
 use alloc::vec::Vec;
 
 use crate::channel::receiver::Receiver;
 use crate::channel::sender::SegmentSender;
 use crate::channel::trip::Trip;
+use crate::channel::window::{CongestionWindow, Uplink};
 use crate::wire::packet::{Offer, Packet, PacketBody};
 
 /// A channel makes at least this many attempts without progress. Once it is open, it also outlasts
@@ -123,6 +124,11 @@ impl Channel {
         }
     }
 
+    /// The id by which packets address this end.
+    pub(crate) const fn id(&self) -> u64 {
+        self.own.id
+    }
+
     /// Whether a packet is for this end.
     pub(crate) fn owns(&self, packet: &Packet<'_>) -> bool {
         match packet.body {
@@ -132,7 +138,12 @@ impl Channel {
     }
 
     /// Handles a packet that this end [owns](Channel::owns). Returns the next bytes of the stream.
-    pub(crate) fn receive(&mut self, body: PacketBody<'_>, now: u64) -> Vec<u8> {
+    pub(crate) fn receive(
+        &mut self,
+        body: PacketBody<'_>,
+        uplink: &mut Uplink,
+        now: u64,
+    ) -> Vec<u8> {
         match (self.stage, body) {
             (_, PacketBody::Close) => self.stage = ChannelStage::Closed,
             (ChannelStage::Accepting { .. }, PacketBody::Open(_)) => {
@@ -152,7 +163,7 @@ impl Channel {
                 return self.receiver.take_bytes();
             }
             (ChannelStage::Open, PacketBody::Ack(ack)) => {
-                let has_progress = self.sender.on_ack(ack, now);
+                let has_progress = self.sender.on_ack(ack, uplink, now);
                 if has_progress {
                     self.progress_at = now;
                 }
@@ -178,6 +189,20 @@ impl Channel {
     /// The number of bytes that have not been sent yet.
     pub(crate) fn unsent_len(&self) -> usize {
         self.sender.unsent_len()
+    }
+
+    /// Whether the peer lacks bytes of the stream.
+    pub(crate) fn is_sending(&self) -> bool {
+        self.sender.unsent_len() > 0 || self.sender.has_unacked()
+    }
+
+    pub(crate) const fn window(&self) -> &CongestionWindow {
+        &self.sender.window
+    }
+
+    /// Goes on with the window of an earlier channel on the same way. Call this before any write.
+    pub(crate) const fn inherit(&mut self, window: CongestionWindow) {
+        self.sender.window = window;
     }
 
     /// The total time for which this end has had unsent bytes.
@@ -223,18 +248,20 @@ impl Channel {
     pub(crate) fn signal_due(&self) -> u64 {
         let due = match self.stage {
             ChannelStage::Opening { due, .. } => Some(due),
+            ChannelStage::Accepting { owes_answer: true } | ChannelStage::Closed => Some(0),
+            ChannelStage::Open if self.receiver.owes_ack() => Some(0),
             ChannelStage::Open => self.sender.probe_due(),
-            ChannelStage::Accepting { .. } | ChannelStage::Closed => None,
+            ChannelStage::Accepting { .. } => None,
         };
         due.unwrap_or(u64::MAX).min(self.deadline())
     }
 
     /// Returns the next packet with bytes of the stream.
-    pub(crate) fn next_data(&mut self, now: u64) -> Option<Vec<u8>> {
+    pub(crate) fn next_data(&mut self, uplink: &mut Uplink, now: u64) -> Option<Vec<u8>> {
         if self.data_due()? > now {
             return None;
         }
-        let data = self.sender.next_data(now)?;
+        let data = self.sender.next_data(uplink, now)?;
         Some(Packet { to: self.peer, body: PacketBody::Data(data) }.encode())
     }
 
@@ -245,9 +272,9 @@ impl Channel {
 
     /// Ends the channel at once. Returns a packet that saves the peer its wait for the timeout.
     pub(crate) fn close(&mut self) -> Option<Vec<u8>> {
-        let packet = self.is_open().then(|| self.encode(PacketBody::Close));
+        let knows_peer = matches!(self.stage, ChannelStage::Accepting { .. } | ChannelStage::Open);
         self.stage = ChannelStage::Closed;
-        packet
+        knows_peer.then(|| self.encode(PacketBody::Close))
     }
 
     /// Whether the peer has shown that it receives this end's packets, and has not closed.
@@ -255,9 +282,9 @@ impl Channel {
         self.stage == ChannelStage::Open
     }
 
-    /// Whether an end has closed the channel, or its time is over.
-    pub(crate) fn is_over(&self, now: u64) -> bool {
-        self.stage == ChannelStage::Closed || self.deadline() <= now
+    /// Whether an end has closed the channel, or this one has given up.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.stage == ChannelStage::Closed
     }
 
     pub(crate) const fn started_at(&self) -> u64 {
@@ -290,7 +317,8 @@ impl Channel {
         (now - self.started_at) / (self.receiver.count() + 1)
     }
 
-    fn deadline(&self) -> u64 {
+    /// The time at which the channel ends, unless it makes progress.
+    pub(crate) fn deadline(&self) -> u64 {
         let mut patience_ms = self.settings.timeout_ms;
         // A stranger may have caused the estimates of a channel that is not open yet.
         if self.is_open() {

@@ -12,12 +12,15 @@
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`clock`], [`schedule`] | how much time has passed, and when an interval starts |
 //! | [`calls`], [`attempts`] | when to repeat a call, and which datagrams it then needs |
+//! | [`call`], [`call_table`] | what a call is for, and which one an answer belongs to |
 //! | [`congestion`] | when an answer counts as lost |
 //! | [`arrival`], [`replies`] | what a message shows, and what its source gets in return |
 //! | [`pulls`] | from which peer to fetch updates next |
-//! | [`catch_up`] | which channels are open, and which one sends next |
+//! | [`catch_up`] | which channels to open, to accept and to close |
+//! | [`connections`] | which channel sends next |
 //! | [`transfer`], [`session`] | what the rounds on one channel prove |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
+//! | [`repeats`] | which changes to push again beside a long transfer |
 //! | [`confirmation`] | whether a member holds all that this host has |
 //! | [`company`] | whether a host without a live member may still get one |
 //! | [`outlet`] | when the next datagram may leave |
@@ -33,6 +36,8 @@
 
 mod arrival;
 mod attempts;
+mod call;
+mod call_table;
 mod calls;
 pub(crate) mod card;
 mod cardless;
@@ -43,6 +48,7 @@ mod compose;
 pub(crate) mod config;
 pub(crate) mod confirmation;
 mod congestion;
+mod connections;
 mod detector;
 mod member;
 mod members;
@@ -53,6 +59,7 @@ mod pulls;
 mod pushes;
 mod readiness;
 mod relays;
+mod repeats;
 mod replies;
 pub(crate) mod report;
 mod route;
@@ -72,11 +79,13 @@ use crate::data::Data;
 use crate::error::Error;
 use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::attempts::Caller;
-use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
-use crate::gossiper::catch_up::{Channels, Path};
+use crate::gossiper::call::{Call, Callee, Purpose};
+use crate::gossiper::calls::Calls;
+use crate::gossiper::catch_up::Channels;
 use crate::gossiper::clock::{CallClock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, farewell_ticket};
+use crate::gossiper::connections::Path;
 use crate::gossiper::detector::Detector;
 use crate::gossiper::member::Health;
 use crate::gossiper::members::Members;
@@ -84,6 +93,7 @@ use crate::gossiper::outlet::Outlet;
 use crate::gossiper::pulls::{Repeat, Running, Waiting};
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::readiness::Readiness;
+use crate::gossiper::repeats::Repeats;
 use crate::gossiper::replies::Replier;
 use crate::gossiper::report::{GossiperMember, Traffic};
 use crate::gossiper::schedule::{Schedule, Turn};
@@ -150,6 +160,7 @@ pub struct Gossiper {
     catch_up: Channels,
     pub(crate) confirmations: Confirmations,
     pushes: Pushes,
+    repeats: Repeats,
     outlet: Outlet,
     readiness: Readiness,
     traffic: Traffic,
@@ -192,6 +203,7 @@ impl Gossiper {
                 host.data.state.rng.u64(..) ^ short_id(host.view().env.nonce, host.id()),
             ),
             pushes: Pushes::new(&mut host.data),
+            repeats: Repeats::new(&host.data),
             members: Members::new(host.view(), pace),
             detector: Detector::new(host, config.address, &pace),
             seeds,
@@ -297,7 +309,7 @@ impl Gossiper {
     /// has left, it waits for its stopped members too.
     pub fn has_left(&self, host: &Host) -> bool {
         let is_last = self.members.live().is_empty()
-            && self.detector.due(host).is_none()
+            && self.detector.cards_due(host).is_none()
             && (host.has_stopped || !self.is_searching(host))
             && !company::must_await_absent(host, &self.members, &self.seeds, self.is_ready());
         !stays(host)
@@ -469,9 +481,12 @@ impl Gossiper {
         // A host that is still loading would have to compare its whole state for each new pull.
         let has_news = self.waiting.has_news() || self.calls.is_pulling();
         let has_waiting_news = self.is_ready() && has_news;
+        let whole_pushes_since = self.pushes.whole_since();
         let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
         let stage = readiness.stage();
-        (catch_up, outlet, Surroundings { host, members, stage, has_waiting_news, now: *now })
+        let around =
+            Surroundings { host, members, stage, has_waiting_news, whole_pushes_since, now: *now };
+        (catch_up, outlet, around)
     }
 
     fn replier(&mut self) -> Replier<'_> {
@@ -535,6 +550,10 @@ impl Gossiper {
         self.seeds.on_answer(address, peer, self.now);
         if self.detector.on_answer(host, &mut self.members, peer, &call.callee, self.now) {
             self.calls.redirect(peer, address);
+            self.catch_up.redirect(peer, address);
+        }
+        if call.purpose == Purpose::Push {
+            self.repeats.on_answer(peer);
         }
         if call.loses_all_rounds() {
             host.add_warning(Warning::OnlySmallDatagrams { address: address.to_vec() });
@@ -570,7 +589,7 @@ impl Gossiper {
             // A pin can hold an older state than the one to confirm. A later pin cannot.
             host.data.state.view.pins.release(member);
         }
-        let has_opened = self.catch_up.open(host, peer, goal, self.now);
+        let has_opened = self.catch_up.open(host, peer, goal, self.repeats.recent(), self.now);
         if has_opened {
             self.calls.end_pull(member);
         }
@@ -636,6 +655,7 @@ impl Gossiper {
                 self.detector.meet_cardless(host.view(), &mut self.members, self.now);
             }
             self.start_rounds(host);
+            self.repeat_pushes(&host.data);
             self.detector.own_card().check(host);
             if self.members.live().is_empty() && self.members.has_any(Health::Failed) {
                 host.add_warning(Warning::Alone);
@@ -662,7 +682,8 @@ impl Gossiper {
         let channels = self.catch_up.due(self.now + self.outlet.channel_wait_ms());
         let asking = Some(self.confirmations.due());
         let watching = Some(self.schedule.watch_due());
-        let later = [self.detector.due(host), self.pushes.due(&host.data), asking, watching];
+        let judging = self.detector.due(host, &self.members);
+        let later = [judging, self.pushes.due(&host.data), asking, watching];
         let later = later.into_iter().flatten().filter(|at| *at > self.now);
         later.chain(calls).chain(channels).fold(self.schedule.due(), u64::min)
     }
@@ -670,15 +691,7 @@ impl Gossiper {
     /// Reads the cards and the calls without an answer, and publishes the host's own card.
     fn judge_members(&mut self, host: &mut Host, is_round_due: bool) {
         let now = self.now;
-        let silent = self.calls.take_silent(now);
-        let is_thorough = is_round_due || !silent.is_empty();
-        let mut doubted = self.detector.follow(host, &mut self.members, is_thorough, now);
-        if is_round_due {
-            doubted.extend(self.detector.check_cleared(&mut self.members, now));
-        }
-        doubted.extend(self.detector.recall_approached(&mut self.members));
-        for call in silent {
-            doubted.extend(self.detector.on_silence(host, &mut self.members, &call, now));
+        for call in self.calls.take_silent(now) {
             self.seeds.on_silence(&call.callee.address, call.started);
             // Warn of a seed after its first call, and again for as long as the host is alone.
             let is_first = call.purpose == Purpose::Seed;
@@ -688,10 +701,16 @@ impl Gossiper {
             {
                 host.add_warning(Warning::SilentSeed { address: call.callee.address.to_vec() });
             }
+            self.detector.on_silence(call);
+        }
+        if self.detector.due(host, &self.members).is_some_and(|due| due <= now)
+            || is_round_due && self.detector.has_work(host, &self.members)
+        {
+            let new_calls = self.detector.judge(host, &mut self.members, now);
+            self.calls.retain(|call| detector::is_needed(&self.members, call));
+            new_calls.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
         }
         self.confirmations.retain(|member| self.calls.is_confirming(member));
-        self.calls.retain(|call| detector::is_needed(&self.members, call));
-        doubted.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
         self.detector.publish(host);
     }
 
@@ -707,8 +726,12 @@ impl Gossiper {
         let ticket = farewell_ticket(host);
         if self.confirmations.has_farewell(host) {
             self.catch_up.close_after_farewell(host, &mut self.outlet, ticket);
-        } else {
-            self.ask(ticket, FAREWELLS, |_| true);
+            return;
+        }
+        self.ask(ticket, FAREWELLS, |_| true);
+        // A pull would keep the queue full in which the answers wait.
+        for member in self.confirmations.asked() {
+            self.catch_up.close_pull(host, &mut self.outlet, member);
         }
     }
 
@@ -723,7 +746,8 @@ impl Gossiper {
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = |time| self.members.have_arrived(host.view(), time);
-        let has_source = |time| self.members.has_source(time) || self.detector.due(host).is_some();
+        let has_source =
+            |time| self.members.has_source(time) || self.detector.cards_due(host).is_some();
         self.readiness.update(has_searched, has_maps, has_source, self.now);
     }
 
@@ -754,6 +778,19 @@ impl Gossiper {
         let turn = Turn { interval, is_looking, calls, catch_up };
         for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
             self.call(callee, purpose);
+        }
+    }
+
+    fn repeat_pushes(&mut self, data: &Data) {
+        let Ok(terms) = data.state.syn_terms(self.pace.budget) else { return };
+        for peer in self.repeats.start_interval(data, self.catch_up.long_busy_peers(self.now)) {
+            if let Some(callee) = self.members.callee(peer)
+                && let Some(push) = self.repeats.push(data, peer, &terms)
+                && push.len() <= self.outlet.spare_bytes()
+                && self.members.spend(peer, push.len(), self.now)
+            {
+                self.call(callee, Purpose::Push);
+            }
         }
     }
 
@@ -794,6 +831,7 @@ impl Gossiper {
             calls: &mut self.calls,
             catch_up: &self.catch_up,
             confirmations: &mut self.confirmations,
+            repeats: &mut self.repeats,
             outlet: &mut self.outlet,
             now: self.now,
         }

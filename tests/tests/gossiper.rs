@@ -9,6 +9,7 @@ mod membership;
 mod readiness;
 mod rest;
 mod search;
+mod sharing;
 mod strangers;
 mod traffic;
 mod transfers;

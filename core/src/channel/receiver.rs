@@ -48,6 +48,10 @@ impl Receiver {
         bytes
     }
 
+    pub(super) const fn owes_ack(&self) -> bool {
+        self.owes_ack
+    }
+
     pub(super) fn take_ack(&mut self) -> Option<Ack> {
         if !mem::take(&mut self.owes_ack) {
             return None;

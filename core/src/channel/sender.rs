@@ -4,12 +4,12 @@
 //! lacks it although a later transmission has arrived (RFC 8985). After the last segment, a tiny
 //! *probe* is that later transmission.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use crate::channel::receiver::{MAX_BYTES, MAX_SEGMENTS};
 use crate::channel::trip::Trip;
-use crate::channel::window::CongestionWindow;
+use crate::channel::window::{CongestionWindow, Uplink};
 use crate::wire::packet::{Ack, DataPacket, Packet};
 
 /// The number of transmissions whose times are kept for measuring round trips.
@@ -19,10 +19,15 @@ const MAX_TIMED: usize = 4 * MAX_SEGMENTS as usize;
 struct Transmission {
     serial: u64,
     at: u64,
+    /// Counts the transmissions of segments, and not the probes.
+    index: u64,
+    /// Whether it has a whole segment. On a slow link, a shorter packet has a shorter round trip.
+    is_full: bool,
 }
 
 #[derive(Debug)]
 struct Segment {
+    number: u64,
     bytes: Vec<u8>,
     last: Transmission,
 }
@@ -33,9 +38,11 @@ pub(super) struct SegmentSender {
     /// The time for which there have been unsent bytes, counted up to `counted_until`.
     busy_ms: u64,
     counted_until: u64,
-    /// The segments that the peer has not acknowledged, by their numbers.
-    under_way: BTreeMap<u64, Segment>,
+    /// The segments that the peer has not acknowledged, in the order of their last transmissions.
+    under_way: VecDeque<Segment>,
     segment_bytes: usize,
+    /// The number of the first segment that the peer lacks.
+    first_missing: u64,
     next_number: u64,
     next_serial: u64,
     /// The highest serial that has arrived. Serials start at 1.
@@ -45,7 +52,7 @@ pub(super) struct SegmentSender {
     trip: Trip,
     /// How much longer than a later transmission a segment may take, before it counts as lost.
     reorder_ms: u64,
-    window: CongestionWindow,
+    pub(super) window: CongestionWindow,
     /// The most that the peer wants to receive. 0 is no limit.
     bytes_per_second: u64,
     /// The earliest time of the next segment, in microseconds.
@@ -62,8 +69,9 @@ impl SegmentSender {
             unsent: VecDeque::new(),
             busy_ms: 0,
             counted_until: 0,
-            under_way: BTreeMap::new(),
+            under_way: VecDeque::new(),
             segment_bytes,
+            first_missing: 0,
             next_number: 0,
             next_serial: 1,
             arrived_serial: 0,
@@ -122,32 +130,33 @@ impl SegmentSender {
     }
 
     /// Returns whether a further segment has arrived.
-    pub(super) fn on_ack(&mut self, ack: Ack, now: u64) -> bool {
+    pub(super) fn on_ack(&mut self, ack: Ack, uplink: &mut Uplink, now: u64) -> bool {
         if ack.serial >= self.next_serial {
             return false;
         }
         self.restart_pacing(now);
         let before = self.under_way.len() as u64;
-        for (_, segment) in self.under_way.iter().filter(|(number, _)| ack.covers(**number)) {
+        for segment in self.under_way.iter().filter(|it| ack.covers(it.number)) {
             // An earlier transmission has arrived after all, so wait longer for the next one.
             if segment.last.serial > ack.serial {
                 self.reorder_ms += self.trip.mean_ms() / 8 + 1;
                 self.reorder_ms = self.reorder_ms.min(2 * self.trip.mean_ms());
             }
         }
-        self.under_way.retain(|number, _| !ack.covers(*number));
+        self.under_way.retain(|it| !ack.covers(it.number));
+        self.first_missing = ack.next.clamp(self.first_missing, self.next_number);
         let count = before - self.under_way.len() as u64;
-        self.window.on_arrived(count, before);
+        self.window.on_arrived(count, before, uplink);
         if ack.serial > self.arrived_serial {
             self.arrived_serial = ack.serial;
             self.active_at = now;
             self.probes = 0;
-            self.measure(now);
+            self.measure(uplink, now);
         }
         count > 0
     }
 
-    fn measure(&mut self, now: u64) {
+    fn measure(&mut self, uplink: &Uplink, now: u64) {
         while let Some(first) = self.timed.front().copied()
             && first.serial <= self.arrived_serial
         {
@@ -155,43 +164,42 @@ impl SegmentSender {
             if first.serial == self.arrived_serial {
                 let ms = now - first.at;
                 self.trip.add_sample(ms);
-                let jitter_ms = 2 * self.trip.deviation_ms();
-                self.window.on_trip(first.serial, ms, jitter_ms, self.next_serial);
+                if first.is_full {
+                    self.window.on_trip(first.index, ms, uplink);
+                }
             }
         }
     }
 
     /// The time at which a segment can be sent, if no acknowledgement comes before.
     pub(super) fn data_due(&self) -> Option<u64> {
-        let ready_at = if self.has_new_segment() { 0 } else { self.first_loss()?.1 };
+        let ready_at = if self.has_new_segment() { 0 } else { self.first_loss_at()? };
         Some(ready_at.max(self.paced_until_us / 1000))
     }
 
     /// Returns a lost segment, or else a new one. It must be [due](SegmentSender::data_due).
-    pub(super) fn next_data(&mut self, now: u64) -> Option<DataPacket<'_>> {
-        let (number, bytes) = match self.first_loss() {
-            Some((number, lost_at)) if lost_at <= now => {
-                self.window.on_lost();
-                (number, self.under_way.remove(&number)?.bytes)
-            }
-            _ => {
-                self.count_busy_time(now);
-                let len = self.segment_bytes.min(self.unsent.len());
-                self.next_number += 1;
-                (self.next_number - 1, self.unsent.drain(..len).collect())
-            }
+    pub(super) fn next_data(&mut self, uplink: &mut Uplink, now: u64) -> Option<DataPacket<'_>> {
+        let (number, bytes) = if self.first_loss_at().is_some_and(|at| at <= now) {
+            let lost = self.under_way.pop_front()?;
+            self.window.on_lost(lost.last.index, uplink);
+            (lost.number, lost.bytes)
+        } else {
+            self.count_busy_time(now);
+            let len = self.segment_bytes.min(self.unsent.len());
+            self.next_number += 1;
+            (self.next_number - 1, self.unsent.drain(..len).collect())
         };
-        let window_gap_us = self.window.gap_us(self.trip.mean_ms());
+        let index = self.window.on_sent(uplink);
+        let window_gap_us = self.window.gap_us(self.trip.mean_ms()).min(self.trip.max_gap_us());
         self.paced_until_us += window_gap_us.max(self.rate_gap_us(bytes.len()));
-        let last = self.transmit(now);
-        let segment = self.under_way.entry(number).or_insert(Segment { bytes, last });
-        Some(DataPacket { serial: last.serial, number, bytes: &segment.bytes })
+        let last = self.transmit(index, bytes.len(), now);
+        self.under_way.push_back(Segment { number, bytes, last });
+        Some(DataPacket { serial: last.serial, number, bytes: &self.under_way.back()?.bytes })
     }
 
     pub(super) fn probe_due(&self) -> Option<u64> {
-        let is_unanswered = |segment: &Segment| segment.last.serial > self.arrived_serial;
-        let is_needed = self.under_way.values().any(is_unanswered);
-        is_needed.then(|| self.active_at + self.trip.probe_ms(self.probes))
+        let is_unanswered = self.under_way.back()?.last.serial > self.arrived_serial;
+        is_unanswered.then(|| self.active_at + self.trip.probe_ms(self.probes))
     }
 
     pub(super) fn next_probe(&mut self, now: u64) -> Option<DataPacket<'static>> {
@@ -199,11 +207,12 @@ impl SegmentSender {
             return None;
         }
         self.probes += 1;
-        Some(DataPacket { serial: self.transmit(now).serial, number: 0, bytes: &[] })
+        Some(DataPacket { serial: self.transmit(0, 0, now).serial, number: 0, bytes: &[] })
     }
 
-    fn transmit(&mut self, now: u64) -> Transmission {
-        let transmission = Transmission { serial: self.next_serial, at: now };
+    fn transmit(&mut self, index: u64, len: usize, now: u64) -> Transmission {
+        let is_full = len == self.segment_bytes;
+        let transmission = Transmission { serial: self.next_serial, at: now, index, is_full };
         self.next_serial += 1;
         self.active_at = now;
         if self.timed.len() == MAX_TIMED {
@@ -221,18 +230,17 @@ impl SegmentSender {
     }
 
     fn has_new_segment(&self) -> bool {
-        let first = self.under_way.keys().next().unwrap_or(&self.next_number);
         !self.unsent.is_empty()
             && (self.under_way.len() as u64) < self.window.size()
-            && self.next_number - first < max_segments(self.segment_bytes)
+            && self.next_number - self.first_missing < max_segments(self.segment_bytes)
     }
 
-    /// Of the segments that a later transmission has overtaken, the one that was sent first. Also
-    /// the time at which it counts as lost, and no longer as reordered.
-    fn first_loss(&self) -> Option<(u64, u64)> {
-        let (number, first) = self.under_way.iter().min_by_key(|(_, it)| it.last.serial)?;
-        let is_overtaken = first.last.serial <= self.arrived_serial;
-        is_overtaken.then(|| (*number, first.last.at + self.trip.latest_ms() + self.reorder_ms))
+    /// The time at which the oldest transmission counts as lost, and no longer as reordered, if a
+    /// later one has overtaken it.
+    fn first_loss_at(&self) -> Option<u64> {
+        let first = self.under_way.front()?.last;
+        let is_overtaken = first.serial <= self.arrived_serial;
+        is_overtaken.then(|| first.at + self.trip.latest_ms() + self.reorder_ms)
     }
 
     fn rate_gap_us(&self, segment_bytes: usize) -> u64 {

@@ -30,6 +30,7 @@ const GOOD: Link =
 
 struct Pair {
     ends: [Channel; 2],
+    uplinks: [Uplink; 2],
     link: Link,
     rng: Rng,
     now: u64,
@@ -49,6 +50,7 @@ impl Pair {
         let acceptor = Channel::accept(2, opener.own, settings, 0);
         Pair {
             ends: [opener, acceptor],
+            uplinks: Default::default(),
             link,
             rng: Rng::with_seed(seed),
             now: 0,
@@ -87,10 +89,10 @@ impl Pair {
             while let Some(packet) = self.ends[at].next_signal(self.now) {
                 self.send(at, packet);
             }
-            while let Some(packet) = self.ends[at].next_data(self.now) {
+            while let Some(packet) = self.ends[at].next_data(&mut self.uplinks[at], self.now) {
                 self.send(at, packet);
             }
-            assert!(!self.ends[at].is_over(self.now), "{at} gives up on {:?}", self.link);
+            assert!(!self.ends[at].is_closed(), "{at} gives up on {:?}", self.link);
             due = due.min(self.ends[at].signal_due());
             due = due.min(self.ends[at].data_due().unwrap_or(u64::MAX));
         }
@@ -101,7 +103,11 @@ impl Pair {
                 self.now = at_ms;
                 let packet = Packet::decode(&bytes).expect("a valid packet");
                 assert!(self.ends[to].owns(&packet));
-                self.received[to].extend(self.ends[to].receive(packet.body, at_ms));
+                self.received[to].extend(self.ends[to].receive(
+                    packet.body,
+                    &mut self.uplinks[to],
+                    at_ms,
+                ));
             }
             _ => self.now = due,
         }
@@ -117,6 +123,10 @@ impl Pair {
         }
         assert!(core::mem::take(&mut self.received[1 - from]) == bytes, "other bytes arrive");
     }
+}
+
+fn is_over(end: &Channel, now: u64) -> bool {
+    end.is_closed() || end.deadline() <= now
 }
 
 fn transfer(link: Link, len: usize, seed: u64) -> Pair {
@@ -193,10 +203,10 @@ fn an_end_sends_little_until_its_peer_has_shown_that_it_receives() {
         let mut len = 0;
         for now in 0..SETTINGS.timeout_ms {
             len += end.next_signal(now).map_or(0, |packet| packet.len());
-            len += end.next_data(now).map_or(0, |packet| packet.len());
+            len += end.next_data(&mut Uplink::default(), now).map_or(0, |packet| packet.len());
         }
         assert!((1..=max_len).contains(&len), "{len} bytes");
-        assert!(end.is_over(SETTINGS.timeout_ms));
+        assert!(is_over(end, SETTINGS.timeout_ms));
     }
 }
 
@@ -204,11 +214,19 @@ fn an_end_sends_little_until_its_peer_has_shown_that_it_receives() {
 fn repeated_packets_do_not_keep_a_channel_open() {
     let Pair { ends: [mut end, _], now, .. } = transfer(GOOD, 10_000, 1);
     for later in now..now + SETTINGS.timeout_ms {
-        assert!(!end.is_over(later));
-        end.receive(PacketBody::Data(DataPacket { serial: 1, number: 0, bytes: b"old" }), later);
-        end.receive(PacketBody::Ack(Ack { serial: 1, next: 1, later: 0 }), later);
+        assert!(!is_over(&end, later));
+        end.receive(
+            PacketBody::Data(DataPacket { serial: 1, number: 0, bytes: b"old" }),
+            &mut Uplink::default(),
+            later,
+        );
+        end.receive(
+            PacketBody::Ack(Ack { serial: 1, next: 1, later: 0 }),
+            &mut Uplink::default(),
+            later,
+        );
     }
-    assert!(end.is_over(now + SETTINGS.timeout_ms));
+    assert!(is_over(&end, now + SETTINGS.timeout_ms));
 }
 
 #[test]
@@ -217,9 +235,9 @@ fn a_silent_channel_ends_at_its_timeout_if_the_round_trips_have_become_short() {
     let later = now + SETTINGS.timeout_ms;
     end.on_other_trip(20, now);
     end.on_other_trip(4_000, later);
-    assert!(!end.is_over(later));
+    assert!(!is_over(&end, later));
     end.on_other_trip(20, later);
-    assert!(end.is_over(later));
+    assert!(is_over(&end, later));
 }
 
 #[test]
@@ -237,8 +255,12 @@ fn an_end_that_gives_up_tells_its_peer_only_if_that_lacks_bytes() {
 
     let Pair { ends: [mut peer, mut end], now, .. } = transfer(GOOD, 100, 1);
     let packet = end.next_signal(now + SETTINGS.timeout_ms).expect("a packet");
-    peer.receive(Packet::decode(&packet).expect("a valid packet").body, now);
-    assert!(peer.is_over(now));
+    peer.receive(
+        Packet::decode(&packet).expect("a valid packet").body,
+        &mut Uplink::default(),
+        now,
+    );
+    assert!(peer.is_closed());
 }
 
 #[test]
@@ -246,8 +268,11 @@ fn a_receiver_keeps_a_limited_number_of_bytes_behind_a_missing_segment() {
     let Pair { ends: [_, mut end], now, .. } = transfer(GOOD, 1, 1);
     let bytes = &[7; 60_000];
     for number in (1..1_000).rev() {
-        let taken =
-            end.receive(PacketBody::Data(DataPacket { serial: number, number, bytes }), now);
+        let taken = end.receive(
+            PacketBody::Data(DataPacket { serial: number, number, bytes }),
+            &mut Uplink::default(),
+            now,
+        );
         assert_eq!(taken.len(), if number == 1 { bytes.len() } else { 0 });
     }
     assert!(end.receiver.count() <= 2 + 1 + (receiver::MAX_BYTES / bytes.len()) as u64);

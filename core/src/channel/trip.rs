@@ -10,6 +10,9 @@ const ATTEMPTS_PER_DOUBLING: u32 = 3;
 /// A sender waits at most this many times `max_retry_ms` before its first probe.
 const FIRST_PROBE_WAITS: u64 = 4;
 
+/// A sender with room in its window waits at most this many times `max_retry_ms`.
+const MAX_GAP_WAITS: u64 = 8;
+
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Trip {
     /// The moving average and the mean deviation, in eighths of a millisecond.
@@ -40,12 +43,13 @@ impl Trip {
         self.mean / 8
     }
 
-    pub(super) const fn deviation_ms(&self) -> u64 {
-        self.deviation / 8
-    }
-
     pub(super) const fn latest_ms(&self) -> u64 {
         self.latest_ms
+    }
+
+    /// The longest gap between two segments. The peer gives up after a timeout without any.
+    pub(super) const fn max_gap_us(&self) -> u64 {
+        1000 * MAX_GAP_WAITS * self.max_retry_ms
     }
 
     /// The time to wait for an answer after `attempts` earlier ones without any.

@@ -1,157 +1,215 @@
-//! Decides how many segments may be under way: the *window*.
+//! Decides how many segments may be under way: the *window*. It follows losses, as that of TCP
+//! does, so the two share a link. The channels of one gossiper together behave like one.
 //!
-//! A radio loses packets without being full, so loss alone says little. The window follows the
-//! delay instead, as in TCP Vegas: a round trip that takes longer than the shortest one shows a
-//! queue. The window keeps a few segments in that queue, so the link is busy and pings still pass.
+//! But a radio loses packets without being full. So only an *overload* proves congestion: more
+//! losses than arrivals, or a very long queue.
+//!
+//! | Phase | An arrival | A loss | An overload |
+//! |---|---|---|---|
+//! | The start | doubles the window in a round trip | is ignored | shrinks it |
+//! | Later | adds a segment in a round trip | shrinks it, down to a *floor* | shrinks it |
+//!
+//! The start ends at an overload, at a queue, or at the largest window. The floor is a small part
+//! of the window at that time, or at a later overload. So random loss slows a transfer by a bounded
+//! factor, and most of a full link is left to others.
 
-/// The window of a new channel.
+/// The window of a gossiper's only channel at its start.
 pub(super) const FIRST: u64 = 4;
 
-/// The number of segments that may wait in a queue.
-const MAX_QUEUED: u64 = 2;
+/// A loss shrinks the window to this part, as in CUBIC (RFC 9438).
+const AFTER_LOSS: f64 = 0.7;
 
-/// A longer wait in a queue halves the window, however few segments cause it.
+/// An arrival adds no more to a smaller window than to this one. A window of two segments would
+/// otherwise grow so fast that its link drops half of them.
+const SMALL: f64 = 16.0;
+
+/// The floor is one of this many parts of the window.
+const FLOOR_PARTS: u64 = 3;
+
+/// A longer wait in a queue is an overload, because it makes pings late.
 const MAX_QUEUE_MS: u64 = 1000;
 
-/// The bounds of the delay that counts as jitter, and not as a queue.
-const MIN_JITTER_MS: u64 = 5;
-const MAX_JITTER_MS: u64 = 60;
+/// A long queue leaves all channels together this many segments. With fewer, the link would idle.
+const MIN_TOTAL: f64 = 2.0;
 
-/// The shortest of up to this many round trips shows the queue.
-const SAMPLES: u64 = 8;
+/// This wait ends the start. A slow link would otherwise be overloaded for seconds.
+const START_QUEUE_MS: u64 = 250;
 
-/// The number of segments from which the share of losses is judged.
-const LOSS_SAMPLES: u64 = 32;
+/// Losses are an overload once they exceed the arrivals by this many. At a random loss of 30 %,
+/// that happens about once in 100,000 segments.
+const MAX_EXCESS_LOSSES: u64 = 12;
 
-/// The round trips of the segments that were sent with the present window.
-#[derive(Clone, Copy, Debug)]
-struct Samples {
-    first_serial: u64,
-    count: u64,
-    shortest_ms: u64,
-    /// Whether the sender has used the window. An unused one must not grow.
-    was_used: bool,
+/// The same for all channels together. These count a loss late, and so often many in a row.
+const MAX_SHARED_EXCESS_LOSSES: u64 = 32;
+
+/// After this many losses, a window starts again. A short outage may have left it a low floor.
+const LOSSES_PER_START: u64 = 64;
+
+/// What the channels of one gossiper share.
+#[derive(Debug, Default)]
+pub(crate) struct Uplink {
+    /// The number of the other channels that are sending, and the sum of their windows.
+    other_senders: u64,
+    other_windows: u64,
+    /// Each of many channels has too few segments to notice an overload soon by itself.
+    excess_losses: u64,
 }
 
-impl Samples {
-    const fn from(first_serial: u64) -> Self {
-        Samples { first_serial, count: 0, shortest_ms: u64::MAX, was_used: false }
+impl Uplink {
+    /// Counts a channel that is sending. [Remove](Uplink::remove) it before it is used again.
+    pub(crate) const fn add(&mut self, window: u64) {
+        self.other_senders += 1;
+        self.other_windows += window;
+    }
+
+    pub(crate) const fn remove(&mut self, window: u64) {
+        self.other_senders -= 1;
+        self.other_windows -= window;
+    }
+
+    const fn senders(&self) -> f64 {
+        (self.other_senders + 1) as f64
+    }
+
+    const fn is_overloaded(&self) -> bool {
+        self.other_senders > 0 && self.excess_losses == MAX_SHARED_EXCESS_LOSSES
     }
 }
 
-#[derive(Debug)]
-pub(super) struct CongestionWindow {
-    size: u64,
-    max: u64,
-    /// Until the first sign of congestion, the window doubles with each round trip.
+/// An *index* counts the transmissions of segments, from 1 on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CongestionWindow {
+    /// A part of a segment stretches the gap between two segments.
+    size: f64,
+    floor: u64,
+    max: f64,
     is_starting: bool,
     /// The shortest round trip so far.
     base_ms: u64,
-    /// The number of segments in the queue, by the last round trip alone.
-    queued: u64,
-    samples: Samples,
-    arrived: u64,
-    lost: u64,
+    /// By how many the recent losses exceed the arrivals between them.
+    excess_losses: u64,
+    losses_since_start: u64,
+    last_sent: u64,
+    last_lost: u64,
+    /// The window shrinks once in a round trip. It has done so for the indexes up to this one.
+    shrunk_until: u64,
 }
 
 impl CongestionWindow {
     pub(super) fn new(max: u64) -> Self {
         CongestionWindow {
-            size: FIRST.min(max),
-            max,
+            size: FIRST.min(max) as f64,
+            floor: 0,
+            max: max as f64,
             is_starting: true,
             base_ms: u64::MAX,
-            queued: 0,
-            samples: Samples::from(0),
-            arrived: 0,
-            lost: 0,
+            excess_losses: 0,
+            losses_since_start: 0,
+            last_sent: 0,
+            last_lost: 0,
+            shrunk_until: 0,
         }
     }
 
-    pub(super) const fn size(&self) -> u64 {
-        self.size
+    pub(crate) const fn is_starting(&self) -> bool {
+        self.is_starting
+    }
+
+    pub(crate) fn size(&self) -> u64 {
+        (self.size + 0.5).max(1.0) as u64
     }
 
     /// The microseconds between two segments. They spread a window over most of a round trip,
     /// because a burst would overflow a short queue.
-    pub(super) const fn gap_us(&self, trip_ms: u64) -> u64 {
+    pub(super) fn gap_us(&self, trip_ms: u64) -> u64 {
         let spread_us = if self.is_starting { 500 * trip_ms } else { 800 * trip_ms };
-        spread_us / self.size
+        (spread_us as f64 / self.size) as u64
+    }
+
+    /// Records a transmission, and returns its index.
+    pub(super) fn on_sent(&mut self, uplink: &Uplink) -> u64 {
+        if self.last_sent == 0 {
+            self.size = (self.size / uplink.senders()).max(1.0);
+        }
+        self.last_sent += 1;
+        self.last_sent
     }
 
     /// Records that `count` segments have arrived, of `under_way`.
-    pub(super) fn on_arrived(&mut self, count: u64, under_way: u64) {
-        let is_used = 2 * under_way >= self.size;
-        self.samples.was_used |= is_used;
-        if self.is_starting && is_used && self.queued <= MAX_QUEUED {
-            self.resize(self.size + count);
+    pub(super) fn on_arrived(&mut self, count: u64, under_way: u64, uplink: &mut Uplink) {
+        // A full queue can drop only the segments of the other channels.
+        if self.is_starting && uplink.is_overloaded() {
+            self.on_overload(self.size / 2.0, uplink);
         }
-        self.arrived += count;
-        self.judge_losses();
-    }
-
-    /// A loss at a queue probably means that the queue is full, however short it is.
-    pub(super) fn on_lost(&mut self) {
-        if self.queued > 0 {
-            self.shrink_to(self.size - 1);
-        }
-        self.lost += 1;
-        self.judge_losses();
-    }
-
-    /// A link without a queue shows no delay when it is full. It loses most segments instead.
-    fn judge_losses(&mut self) {
-        if self.arrived + self.lost < LOSS_SAMPLES {
+        uplink.excess_losses = uplink.excess_losses.saturating_sub(count);
+        let is_used = 2.0 * under_way as f64 >= self.size;
+        if !is_used {
             return;
         }
-        if self.lost > self.arrived {
-            self.shrink_to(self.size / 2);
+        // TCP adds 1 / window for each arrival. Here all channels divide that among themselves.
+        let total = uplink.senders() * self.size;
+        let step = if self.is_starting { 1.0 } else { 1.0 / total.max(SMALL) / uplink.senders() };
+        self.size = (self.size + step * count as f64).min(self.max);
+        if self.is_starting && self.size == self.max {
+            self.end_start(uplink);
         }
-        self.arrived = 0;
-        self.lost = 0;
     }
 
-    /// Records the round trip of the transmission `serial`. `next_serial` has not been sent yet.
-    pub(super) fn on_trip(&mut self, serial: u64, ms: u64, jitter_ms: u64, next_serial: u64) {
+    /// Records the loss of a transmission. Losses are reported in the order of their indexes.
+    pub(super) fn on_lost(&mut self, index: u64, uplink: &mut Uplink) {
+        let arrived = index - self.last_lost - 1;
+        self.last_lost = index;
+        self.excess_losses =
+            (self.excess_losses.saturating_sub(arrived) + 1).min(MAX_EXCESS_LOSSES);
+        uplink.excess_losses = (uplink.excess_losses + 1).min(MAX_SHARED_EXCESS_LOSSES);
+        if index <= self.shrunk_until {
+            return;
+        }
+        if self.excess_losses == MAX_EXCESS_LOSSES || uplink.is_overloaded() {
+            self.on_overload(self.size / 2.0, uplink);
+        } else if !self.is_starting {
+            self.shrink_to((AFTER_LOSS * self.size).max(self.floor as f64));
+            self.losses_since_start += 1;
+            self.is_starting = self.losses_since_start == LOSSES_PER_START;
+        }
+    }
+
+    /// Records the round trip of a transmission.
+    pub(super) fn on_trip(&mut self, index: u64, ms: u64, uplink: &Uplink) {
         self.base_ms = self.base_ms.min(ms);
-        let calm_ms = self.base_ms + jitter_ms.clamp(MIN_JITTER_MS, MAX_JITTER_MS);
-        self.queued = self.size * ms.saturating_sub(calm_ms) / ms.max(1);
-        if serial < self.samples.first_serial {
+        let queue_ms = ms - self.base_ms;
+        if self.is_starting && queue_ms > START_QUEUE_MS {
+            self.end_start(uplink);
+        }
+        if queue_ms <= MAX_QUEUE_MS || index <= self.shrunk_until {
             return;
         }
-        self.samples.count += 1;
-        self.samples.shortest_ms = self.samples.shortest_ms.min(ms);
-        if ms - self.base_ms > MAX_QUEUE_MS {
-            self.shrink_to(self.size / 2);
-        } else if self.samples.count >= SAMPLES.min(self.size) {
-            self.follow_queue(calm_ms);
+        let min = MIN_TOTAL / uplink.senders();
+        if self.size > min {
+            let half_full = self.size * (self.base_ms + MAX_QUEUE_MS / 2) as f64 / ms as f64;
+            self.on_overload(half_full.max(min), uplink);
         } else {
-            return;
-        }
-        self.samples = Samples::from(next_serial);
-    }
-
-    /// A round trip of up to `calm_ms` shows no queue.
-    fn follow_queue(&mut self, calm_ms: u64) {
-        let trip_ms = self.samples.shortest_ms;
-        let queue_ms = trip_ms.saturating_sub(calm_ms);
-        let queued = self.size * queue_ms / trip_ms.max(1);
-        let may_grow = self.samples.was_used && !self.is_starting;
-        if queued > MAX_QUEUED {
-            self.shrink_to(self.size - queued + MAX_QUEUED);
-        } else if may_grow && queue_ms == 0 {
-            self.resize(self.size + self.size / 4 + 1);
-        } else if may_grow && queued < MAX_QUEUED {
-            self.resize(self.size + 1);
+            // So few segments cause no queue. Another program does, or the route has become longer.
+            self.base_ms = ms;
+            self.is_starting = true;
         }
     }
 
-    fn shrink_to(&mut self, size: u64) {
+    fn on_overload(&mut self, size: f64, uplink: &Uplink) {
+        self.shrink_to(size);
+        self.end_start(uplink);
+    }
+
+    fn end_start(&mut self, uplink: &Uplink) {
+        // One channel can have had most of the link for a moment. The floors of all must fit.
+        let mean = (uplink.other_windows + self.size()) / (uplink.other_senders + 1);
+        self.floor = mean.min(self.size()) / FLOOR_PARTS;
         self.is_starting = false;
-        self.resize(size);
+        self.losses_since_start = 0;
     }
 
-    fn resize(&mut self, size: u64) {
-        self.size = size.clamp(1, self.max);
+    const fn shrink_to(&mut self, size: f64) {
+        self.size = size;
+        self.shrunk_until = self.last_sent;
     }
 }

@@ -1,7 +1,8 @@
 //! A datagram with a message, and what it shows about the state of its sender.
 
-use crate::gossiper::calls::{Call, Purpose};
-use crate::gossiper::catch_up::{Answerer, Path};
+use crate::gossiper::call::{Call, Purpose};
+use crate::gossiper::catch_up::Answerer;
+use crate::gossiper::connections::Path;
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
 use crate::shared::sections;

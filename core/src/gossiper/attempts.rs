@@ -5,13 +5,15 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Attempt, Calls, Purpose};
+use crate::gossiper::call::Purpose;
+use crate::gossiper::calls::{Attempt, Calls};
 use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::confirmation::Confirmations;
 use crate::gossiper::detector::{self, Detector};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
+use crate::gossiper::repeats::Repeats;
 use crate::gossiper::steps::stays;
 use crate::gossiper::{compose, partners};
 use crate::host::Host;
@@ -30,6 +32,7 @@ pub(super) struct Caller<'a> {
     pub(super) calls: &'a mut Calls,
     pub(super) catch_up: &'a Channels,
     pub(super) confirmations: &'a mut Confirmations,
+    pub(super) repeats: &'a mut Repeats,
     pub(super) outlet: &'a mut Outlet,
     pub(super) now: u64,
 }
@@ -38,7 +41,8 @@ impl Caller<'_> {
     /// Sends the attempts that are due, as far as the outlet has room.
     pub(super) fn send_attempts(&mut self, host: &mut Host) {
         while self.outlet.has_room_for_call()
-            && let Some(attempt) = self.calls.next_attempt(self.now)
+            && let Some(attempt) =
+                self.calls.next_attempt(|it| detector::is_needed(self.members, it), self.now)
         {
             // A secret that the program has added since the start takes a part of the budget.
             match host.view().syn_terms(self.pace.budget) {
@@ -65,18 +69,30 @@ impl Caller<'_> {
         // If a member is slow to answer, ping some others too. Members often fail together, and
         // the rounds alone would take long to reach them all.
         if attempt.is_overdue {
-            for callee in partners::on_overdue(self.members, member, attempt.started, self.now) {
+            for callee in
+                partners::on_overdue(self.members, self.rng, member, attempt.started, self.now)
+            {
                 self.calls.start(callee, Purpose::Ping, self.rng.u64(..), self.now);
             }
         }
     }
 
-    /// Builds a Syn or a ping.
+    /// Builds a Syn, a push or a ping.
     fn datagram(&mut self, host: &mut Host, attempt: &Attempt, terms: &Terms) -> Vec<u8> {
         if attempt.purpose == Purpose::Confirm
             && let Some(member) = attempt.callee.member
         {
             self.confirmations.prepare(member, host.view());
+        }
+        if attempt.purpose == Purpose::Push
+            && attempt.is_round
+            && let Some(member) = attempt.callee.member
+        {
+            self.repeats.on_sent(&host.data, member);
+            return match self.repeats.push(&host.data, member, terms) {
+                Some(push) => push.finish(&mut host.data, terms),
+                None => compose::signal(&mut host.data, terms, attempt.section),
+            };
         }
         let is_hopeless = attempt.purpose == Purpose::Check
             && attempt.callee.member.is_some_and(|it| self.members.is_left_to_others(it));

@@ -7,6 +7,8 @@
 
 use alloc::vec::Vec;
 
+use crate::gossiper::call::{Call, Callee, OVERDUE, Purpose};
+use crate::gossiper::call_table::CallTable;
 use crate::gossiper::config::Pace;
 use crate::gossiper::congestion::Congestion;
 use crate::wire::call::CallSection;
@@ -21,131 +23,11 @@ const ATTEMPTS: u64 = 20;
 /// A call times out only after this many attempts, even if the host could not send for long.
 const MIN_ATTEMPTS: u32 = 8;
 
-/// A member is *overdue* once a call to it has needed this many attempts.
-const OVERDUE: u32 = 6;
-
-/// A call gives up after this many lost rounds. At 30 % loss, one call in a million does so.
-const MAX_LOST_ROUNDS: u32 = 20;
-
 /// An ordinary call may ask witnesses after this many attempts.
 const ATTEMPTS_WITHOUT_WITNESS: u32 = 2;
 
 /// The limit on open calls, for each purpose that peers or the program can cause at will.
 const MAX_OPTIONAL_CALLS: usize = 64;
-
-/// The receiver of a call.
-#[derive(Clone, Debug)]
-pub(super) struct Callee {
-    pub(super) address: Vec<u8>,
-    pub(super) member: Option<ShortId>,
-    /// Its failure timeout.
-    pub(super) timeout_ms: u64,
-    /// The time that a round trip to it may take, or 0 if that is unknown.
-    pub(super) trip_ms: u64,
-}
-
-impl Callee {
-    /// An unknown host at an address.
-    pub(super) const fn stranger(address: Vec<u8>, pace: &Pace) -> Self {
-        Callee { address, member: None, timeout_ms: pace.timeout_ms, trip_ms: 0 }
-    }
-
-    /// The time for which a call waits for its answer.
-    pub(super) const fn patience_ms(&self) -> u64 {
-        self.timeout_ms / 2
-    }
-
-    /// The time that a check lasts from its first attempt. It is more than half of the patience,
-    /// because the member's refutation may need another round to arrive.
-    fn refutation_ms(&self, pace: &Pace) -> u64 {
-        self.patience_ms().div_ceil(2) + pace.interval_ms.min(1000) * 3 / 2
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// The regular round that the gossiper starts once per interval.
-    Round,
-    /// The first round with a seed.
-    Seed,
-    /// A round with a peer that has more updates.
-    Pull,
-    /// A round that asks a member to [confirm](super::confirmation) that it holds the host's state.
-    Confirm,
-    /// A round that is not repeated.
-    Once,
-    /// Asks only for a sign of life.
-    Ping,
-    /// Asks for a sign of life on behalf of a member that cannot reach the callee.
-    Witness,
-    /// A ping that is not repeated, to the source of a datagram. That source can be forged.
-    Challenge,
-    /// A ping that is not repeated, to a lost seed.
-    Knock,
-    /// The last call to a suspected member before it counts as failed. It starts late, because
-    /// most members refute the suspicion by themselves.
-    Check,
-    /// A call to a member that may be dead, also through witnesses. Any fresh answer ends it.
-    Recall,
-}
-
-impl Purpose {
-    /// How many attempts send a Syn before the call changes to pings. Some calls keep sending Syns,
-    /// because a host without a gossiper answers no ping.
-    const fn rounds(self) -> u32 {
-        match self {
-            Purpose::Ping | Purpose::Witness | Purpose::Recall => 0,
-            Purpose::Challenge | Purpose::Knock => 0,
-            Purpose::Once | Purpose::Check | Purpose::Round => 1,
-            Purpose::Confirm | Purpose::Pull | Purpose::Seed => u32::MAX,
-        }
-    }
-
-    const fn is_repeated(self) -> bool {
-        !matches!(self, Purpose::Once | Purpose::Challenge | Purpose::Knock)
-    }
-
-    /// Whether the callee is not known to be alive.
-    pub(super) const fn is_for_suspect(self) -> bool {
-        matches!(self, Purpose::Check | Purpose::Recall)
-    }
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Call {
-    pub(super) callee: Callee,
-    pub(super) purpose: Purpose,
-    token: u64,
-    pub(super) started: u64,
-    deadline: u64,
-    /// The time of the next attempt.
-    due: u64,
-    attempts: u32,
-    /// How often in a row the callee has answered a ping, but not the Syn before it.
-    lost_rounds: u32,
-    /// The token of the last Syn.
-    round_token: u64,
-}
-
-impl Call {
-    /// Whether only small datagrams pass between this host and the callee.
-    pub(super) const fn loses_all_rounds(&self) -> bool {
-        self.lost_rounds == MAX_LOST_ROUNDS
-    }
-
-    fn is_pulling(&self) -> bool {
-        self.purpose == Purpose::Pull && !self.is_overdue()
-    }
-
-    const fn is_overdue(&self) -> bool {
-        self.attempts >= OVERDUE || self.lost_rounds >= OVERDUE
-    }
-
-    /// Returns the time since the attempt with this token, if it belongs to this call.
-    fn age_of(&self, token: u64, now: u64) -> Option<u64> {
-        (now - self.started).checked_sub(token.wrapping_sub(self.token))
-    }
-}
 
 /// A datagram that a call needs now.
 pub(super) struct Attempt {
@@ -173,42 +55,52 @@ pub(super) struct Probe {
 #[derive(Debug)]
 pub(super) struct Calls {
     pace: Pace,
-    open: Vec<Call>,
+    open: CallTable,
     /// The calls whose time is over. On a congested link, their answers can still arrive.
-    over: Vec<Call>,
+    /// Each is due when it is forgotten.
+    over: CallTable,
     congestion: Congestion,
 }
 
 impl Calls {
-    pub(super) const fn new(pace: Pace) -> Self {
-        Calls { pace, open: Vec::new(), over: Vec::new(), congestion: Congestion::new(pace) }
+    pub(super) fn new(pace: Pace) -> Self {
+        let congestion = Congestion::new(pace);
+        Calls { pace, open: CallTable::default(), over: CallTable::default(), congestion }
     }
 
-    /// Starts a call, unless the same one is open. Returns whether it has.
-    pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> bool {
+    /// Starts a call with a `random` number, unless the same one is open. Returns whether it has.
+    pub(super) fn start(
+        &mut self,
+        callee: Callee,
+        purpose: Purpose,
+        random: u64,
+        now: u64,
+    ) -> bool {
+        // The tokens of the attempts must not wrap around.
+        let Some(call) = self.new_call(callee, purpose, random / 2, now) else { return false };
+        self.open.add(call);
+        true
+    }
+
+    fn new_call(&self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> Option<Call> {
         let address = &callee.address;
         let member = callee.member;
         let is_optional =
             !purpose.is_repeated() || matches!(purpose, Purpose::Pull | Purpose::Confirm);
-        let alike = || self.open.iter().filter(|it| it.purpose == purpose);
-        // A member gets one request to confirm at a time, even if it changes its address.
-        let is_same = |it: &Call| {
-            it.callee.member == member
-                && (it.callee.address == *address || purpose == Purpose::Confirm)
-        };
+        // A member gets one push or request to confirm at a time, even if it changes its address.
+        let is_single = matches!(purpose, Purpose::Confirm | Purpose::Push);
+        let is_same =
+            |it: &Call| it.purpose == purpose && (it.callee.address == *address || is_single);
         // Start no round or ping to a peer whose answer is late: it could worsen a congestion.
-        let is_late = |it: &Call| {
-            it.callee.member == member && it.callee.address == *address && it.attempts > 2
-        };
+        let is_late = |it: &Call| it.callee.address == *address && it.attempts > 2;
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping | Purpose::Witness);
         // A round would fetch the same updates as a pull from that peer.
-        let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling();
-        if can_wait && self.open.iter().any(is_late)
-            || purpose == Purpose::Round && self.open.iter().any(is_pulled)
-            || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
-            || purpose != Purpose::Once && alike().any(is_same)
+        if can_wait && self.open.to(member).any(is_late)
+            || purpose == Purpose::Round && self.open.to(member).any(Call::is_pulling)
+            || is_optional && self.open.with(purpose).count() >= MAX_OPTIONAL_CALLS
+            || purpose != Purpose::Once && self.open.to(member).any(is_same)
         {
-            return false;
+            return None;
         }
         let patience = callee.patience_ms();
         let free_at = self.congestion.free_at().max(now);
@@ -221,7 +113,7 @@ impl Calls {
             Purpose::Pull => (free_at, free_at + patience),
             _ => (now, now + patience),
         };
-        self.open.push(Call {
+        Some(Call {
             callee,
             purpose,
             token,
@@ -231,48 +123,66 @@ impl Calls {
             attempts: 0,
             lost_rounds: 0,
             round_token: 0,
-        });
-        true
+        })
     }
 
     /// Starts a call again whose round was lost. The pause before it grows with each loss.
     fn restart(&mut self, call: &Call, now: u64) {
         // Use a token above all earlier ones, so that no earlier answer matches.
         let token = call.token.wrapping_add(now - call.started + 1);
-        if self.start(call.callee.clone(), call.purpose, token, now)
-            && let Some(again) = self.open.last_mut()
-        {
+        if let Some(mut again) = self.new_call(call.callee.clone(), call.purpose, token, now) {
             let pause_ms =
                 (self.pace.retry_ms() * u64::from(call.lost_rounds / 4)).min(self.pace.interval_ms);
             again.lost_rounds = call.lost_rounds;
             again.due += pause_ms;
             again.deadline += pause_ms;
+            self.open.add(again);
         }
     }
 
     /// Gives a member its whole time to refute a doubt that this host has just published.
     pub(super) fn prolong_check(&mut self, member: ShortId, now: u64) {
-        for call in &mut self.open {
-            if call.purpose == Purpose::Check && call.callee.member == Some(member) {
-                call.deadline = now + call.callee.refutation_ms(&self.pace);
-            }
+        for mut call in self.take_all_to(Some(member), |it| it.purpose == Purpose::Check) {
+            call.deadline = now + call.callee.refutation_ms(&self.pace);
+            self.open.add(call);
         }
     }
 
     /// Sends the further attempts of all calls to a member to its new address.
     pub(super) fn redirect(&mut self, member: ShortId, address: &[u8]) {
-        for call in self.open.iter_mut().filter(|call| call.callee.member == Some(member)) {
+        for mut call in self.take_all_to(Some(member), |_| true) {
             call.callee.address = address.into();
+            self.open.add(call);
         }
     }
 
-    pub(super) fn due(&self) -> Option<u64> {
-        self.open.iter().map(|call| call.due).min()
+    fn take_all_to(&mut self, member: Option<ShortId>, is_it: impl Fn(&Call) -> bool) -> Vec<Call> {
+        let tokens = Vec::from_iter(self.open.to(member).filter(|it| is_it(it)).map(|it| it.token));
+        self.open.take_all(tokens)
     }
 
-    pub(super) fn next_attempt(&mut self, now: u64) -> Option<Attempt> {
-        let call =
-            self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
+    pub(super) fn due(&self) -> Option<u64> {
+        Some(self.open.all().next()?.due)
+    }
+
+    /// Returns the next attempt that is due. It ends the calls before it that `is_needed` refuses.
+    pub(super) fn next_attempt(
+        &mut self,
+        is_needed: impl Fn(&Call) -> bool,
+        now: u64,
+    ) -> Option<Attempt> {
+        loop {
+            let token = self.open.all().next().filter(|call| call.due <= now)?.token;
+            let mut call = self.open.take(token)?;
+            if is_needed(&call) {
+                let attempt = self.attempt(&mut call, now);
+                self.open.add(call);
+                return Some(attempt);
+            }
+        }
+    }
+
+    fn attempt(&self, call: &mut Call, now: u64) -> Attempt {
         let retry_ms = self.congestion.retry_ms(call.callee.trip_ms);
         call.attempts += 1;
         // A member answers pings, which show whether the last answer is lost or only late.
@@ -318,7 +228,7 @@ impl Calls {
             let turn = call.attempts as usize;
             attempt.probe = Some(Probe { section, seed: call.token, turn });
         }
-        Some(attempt)
+        attempt
     }
 
     /// Ends the call that a message of `len` bytes answers, and returns it.
@@ -335,15 +245,16 @@ impl Calls {
             None if message.kind == Kind::SynAck => None,
             _ => return None,
         };
-        let is_it = |call: &Call| {
-            // Another host can have the address of a member that has gone.
-            call.callee.member.is_none_or(|member| member == message.sender.short)
-                && token.map_or_else(
-                    || call.callee.address == sender,
-                    |it| call.age_of(it, now).is_some(),
-                )
+        // Another host can have the address of a member that has gone.
+        let is_to_sender =
+            |it: &&Call| it.callee.member.is_none_or(|it| it == message.sender.short);
+        let take = |calls: &mut CallTable| {
+            let call = match token {
+                Some(token) => calls.of_attempt(token, now).filter(is_to_sender),
+                None => calls.all().filter(is_to_sender).find(|it| it.callee.address == sender),
+            };
+            calls.take(call?.token)
         };
-        let take = |calls: &mut Vec<Call>| Some(calls.swap_remove(calls.iter().position(is_it)?));
         let mut call = match take(&mut self.open) {
             Some(call) => call,
             None if token.is_some() => take(&mut self.over)?,
@@ -356,24 +267,26 @@ impl Calls {
             call.callee.trip_ms = trip_ms;
         }
         let is_lost = message.kind == Kind::Ack && token != Some(call.round_token);
-        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
+        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round | Purpose::Push) {
             call.lost_rounds += 1;
             if !call.loses_all_rounds() {
                 self.restart(&call, now);
             }
+            // Only a ping was answered.
+            call.purpose = Purpose::Ping;
         }
         Some(call)
     }
 
     /// Returns the member to which the open call with this token goes.
     pub(super) fn called(&self, token: u64, now: u64) -> Option<&Callee> {
-        Some(&self.open.iter().find(|call| call.age_of(token, now).is_some())?.callee)
+        Some(&self.open.of_attempt(token, now)?.callee)
     }
 
     /// Returns the member of the call, if its last answer to a witness is fresh enough. Except
     /// for a `Recall`, that answer must be later than the start of the call.
     pub(super) fn on_witness(&self, token: u64, age_ms: u64, now: u64) -> Option<ShortId> {
-        let call = self.open.iter().find(|call| call.age_of(token, now).is_some())?;
+        let call = self.open.of_attempt(token, now)?;
         let is_fresh = match call.purpose {
             Purpose::Recall => age_ms <= call.callee.timeout_ms,
             _ => age_ms < token.wrapping_sub(call.token),
@@ -384,55 +297,55 @@ impl Calls {
     /// Ends a call whose address has turned out to lead to this host itself. Returns the address.
     pub(super) fn on_own_call(&mut self, section: Option<CallSection>) -> Option<Vec<u8>> {
         let CallSection::Ask { token } = section? else { return None };
-        let at = self
-            .open
-            .iter()
-            .position(|call| call.callee.member.is_none() && call.round_token == token)?;
-        Some(self.open.swap_remove(at).callee.address)
+        let call = self.open.to(None).find(|call| call.round_token == token)?;
+        Some(self.open.take(call.token)?.callee.address)
     }
 
     /// Ends the calls whose time is over, and returns them.
     pub(super) fn take_silent(&mut self, now: u64) -> Vec<Call> {
-        let is_over = |call: &mut Call| {
+        let forgotten = self.over.all().take_while(|call| call.due <= now);
+        self.over.take_all(forgotten.map(|call| call.token).collect());
+
+        let is_over = |call: &&Call| {
             let needed = if call.purpose.is_repeated() { MIN_ATTEMPTS } else { 1 };
-            call.due.max(call.deadline) <= now && call.attempts >= needed
+            call.deadline <= now && call.attempts >= needed
         };
-        self.over.retain(|call| now < call.deadline + 2 * call.callee.patience_ms());
-        let silent = Vec::from_iter(self.open.extract_if(.., is_over));
+        let due = self.open.all().take_while(|call| call.due <= now);
+        let silent = self.open.take_all(due.filter(is_over).map(|call| call.token).collect());
         for call in silent.iter().filter(|call| call.callee.member.is_some()) {
-            self.over.push(Call { purpose: Purpose::Ping, ..call.clone() });
+            let due = call.deadline + 2 * call.callee.patience_ms();
+            self.over.add(Call { purpose: Purpose::Ping, due, ..call.clone() });
         }
         silent
     }
 
     /// Ends the first call to a seed, if that is open.
     pub(super) fn end_seed(&mut self, address: &[u8]) {
-        self.open.retain(|call| call.purpose != Purpose::Seed || call.callee.address != address);
+        self.take_all_to(None, |it| it.purpose == Purpose::Seed && it.callee.address == address);
     }
 
     /// Ends the pull from a member, if that is open.
     pub(super) fn end_pull(&mut self, member: ShortId) {
-        self.open.retain(|it| (it.purpose, it.callee.member) != (Purpose::Pull, Some(member)));
+        self.take_all_to(Some(member), |it| it.purpose == Purpose::Pull);
     }
 
     /// Ends the calls that `is_needed` refuses.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&Call) -> bool) {
-        self.open.retain(is_needed);
+        let needless = self.open.all().filter(|call| !is_needed(call));
+        self.open.take_all(needless.map(|call| call.token).collect());
     }
 
     pub(super) fn has_round_with(&self, callee: &Callee) -> bool {
-        self.open.iter().any(|it| it.purpose == Purpose::Round && it.callee.member == callee.member)
+        self.open.to(callee.member).any(|call| call.purpose == Purpose::Round)
     }
 
     /// Whether a call to a member has had to be repeated.
     pub(super) fn is_repeating(&self, member: ShortId) -> bool {
-        self.open.iter().any(|call| call.callee.member == Some(member) && call.attempts > 1)
+        self.open.to(Some(member)).any(|call| call.attempts > 1)
     }
 
     pub(super) fn is_confirming(&self, member: ShortId) -> bool {
-        self.open
-            .iter()
-            .any(|call| (call.purpose, call.callee.member) == (Purpose::Confirm, Some(member)))
+        self.open.to(Some(member)).any(|call| call.purpose == Purpose::Confirm)
     }
 
     /// The times for which the open pulls from the chosen callees have waited.
@@ -441,16 +354,20 @@ impl Calls {
         now: u64,
         is_chosen: impl Fn(&Callee) -> bool,
     ) -> impl Iterator<Item = u64> {
-        let pulls = self.open.iter().filter(move |it| it.is_pulling() && is_chosen(&it.callee));
+        let pulls = self.pulls().filter(move |it| is_chosen(&it.callee));
         pulls.map(move |call| now.saturating_sub(call.started.max(self.congestion.free_at())))
     }
 
+    fn pulls(&self) -> impl Iterator<Item = &Call> {
+        self.open.with(Purpose::Pull).filter(|call| call.is_pulling())
+    }
+
     pub(super) fn is_pulling(&self) -> bool {
-        self.open.iter().any(Call::is_pulling)
+        self.pulls().next().is_some()
     }
 
     pub(super) fn is_pulling_from(&self, peer: ShortId) -> bool {
-        self.open.iter().any(|call| call.is_pulling() && call.callee.member == Some(peer))
+        self.open.to(Some(peer)).any(Call::is_pulling)
     }
 
     /// Counts a packet of a channel towards the host's link.
@@ -466,22 +383,21 @@ impl Calls {
     }
 
     pub(super) fn awaits_updates(&self) -> bool {
-        let is_round = |call: &Call| call.purpose == Purpose::Round && !call.is_overdue();
-        self.open.iter().any(|call| call.is_pulling() || is_round(call))
+        self.is_pulling() || self.open.with(Purpose::Round).any(|call| !call.is_overdue())
     }
 
     /// The members that are slow to answer, or are being checked.
     pub(super) fn overdue(&self) -> impl Iterator<Item = ShortId> {
         let is_slow = |it: &&Call| it.attempts >= OVERDUE - 1 || it.purpose == Purpose::Check;
-        self.open.iter().filter(is_slow).filter_map(|call| call.callee.member)
+        self.open.all().filter(is_slow).filter_map(|call| call.callee.member)
     }
 
     pub(super) fn awaits_seed(&self) -> bool {
-        self.open.iter().any(|call| call.purpose == Purpose::Seed)
+        self.open.with(Purpose::Seed).next().is_some()
     }
 
     /// Whether a first round with a seed, or a pull, is open and may still discover members.
     pub(super) fn is_searching(&self) -> bool {
-        self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull))
+        self.awaits_seed() || self.open.with(Purpose::Pull).next().is_some()
     }
 }

@@ -1,22 +1,23 @@
 //! The [channels](crate::channel) of a gossiper. A round that does not fit into datagrams continues
 //! as a [transfer](super::transfer) on one of them.
 //!
-//! Each channel has its own window, so a slow peer delays only its own transfer. A channel keeps
-//! the address with which it has begun, whatever the sources of its later packets are.
+//! Each channel has its own window, so a slow peer delays only its own transfer. The sources of its
+//! packets can be forged, so only the answer to a call changes the address of a channel.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
-use core::cmp::Reverse;
 
 use crate::channel::{Channel, ChannelSettings};
 use crate::error::Error;
 use crate::gossiper::config::{LINK_PARTS, Pace};
+use crate::gossiper::connections::{Connection, Connections, Path};
 use crate::gossiper::outlet::Outlet;
-use crate::gossiper::session::{FIRST_MESSAGE_BYTES, Surroundings};
+use crate::gossiper::session::Surroundings;
 use crate::gossiper::steps::stays;
 use crate::gossiper::transfer::{Goal, Transfer, TransferOutcome};
 use crate::host::Host;
-use crate::round::packing::nonce;
 use crate::seal::SEAL_LEN;
+use crate::stream::cursor::Mark;
 use crate::wire::message::Sender;
 use crate::wire::packet::{Offer, Packet, PacketBody};
 use crate::wire::short::{ShortId, keyed_hash};
@@ -31,13 +32,6 @@ const MAX_ACCEPTED: usize = 256;
 const MIN_CELLS: usize = 128;
 const CELLS_PER_UPDATE: usize = 3;
 
-/// The way to the other end of a channel.
-#[derive(Clone, Debug)]
-pub(super) struct Path {
-    pub(super) address: Vec<u8>,
-    pub(super) is_sealed: bool,
-}
-
 /// A peer that has just answered a call.
 pub(super) struct Answerer<'a> {
     pub(super) sender: Sender<'a>,
@@ -51,19 +45,9 @@ pub(super) struct Answerer<'a> {
 }
 
 #[derive(Debug)]
-struct Connection {
-    path: Path,
-    channel: Channel,
-    transfer: Transfer,
-    /// The nonce of the process to which this host has opened the channel.
-    listener: Option<u64>,
-}
-
-#[derive(Debug)]
 pub(super) struct Channels {
     pace: Pace,
-    /// The oldest is first.
-    connections: Vec<Connection>,
+    connections: Connections,
     /// The secret from which the ids of channels derive, and the number of ids so far.
     id_key: u64,
     id_count: u64,
@@ -75,10 +59,10 @@ pub(super) struct Channels {
 }
 
 impl Channels {
-    pub(super) const fn new(pace: Pace, id_key: u64) -> Self {
+    pub(super) fn new(pace: Pace, id_key: u64) -> Self {
         Channels {
             pace,
-            connections: Vec::new(),
+            connections: Connections::default(),
             id_key,
             id_count: 0,
             rests_until: 0,
@@ -86,10 +70,17 @@ impl Channels {
         }
     }
 
-    /// Starts a transfer. Returns whether it has.
-    pub(super) fn open(&mut self, host: &Host, peer: Answerer<'_>, goal: Goal, now: u64) -> bool {
+    /// Starts a transfer. The peer may lack the changes after `mark`. Returns whether it has.
+    pub(super) fn open(
+        &mut self,
+        host: &Host,
+        peer: Answerer<'_>,
+        goal: Goal,
+        mark: Mark,
+        now: u64,
+    ) -> bool {
         let is_resting = matches!(goal, Goal::Pull) && now < self.rests_until;
-        if is_resting || self.opened().count() >= MAX_OPENED {
+        if is_resting || self.connections.opened().count() >= MAX_OPENED {
             return false;
         }
         let Answerer { sender, path, trip_ms, credit, differs_much } = peer;
@@ -100,7 +91,8 @@ impl Channels {
         let settings = self.settings(&path);
         let channel = Channel::open(self.next_id(), sender.nonce, trip_ms, credit, settings, now);
         let transfer = Transfer::open(host, sender.short, goal, cells);
-        self.connections.push(Connection { path, channel, transfer, listener: Some(sender.nonce) });
+        let listener = Some(sender.nonce);
+        self.connections.add(Connection { path, channel, transfer, listener, mark }, now);
         true
     }
 
@@ -112,24 +104,18 @@ impl Channels {
         packet: Packet<'_>,
         path: Path,
     ) -> Result<Option<TransferOutcome>, Error> {
-        // A copy of an `Open` from elsewhere gets a channel of its own, so it cannot take this one.
-        let is_open = matches!(packet.body, PacketBody::Open(_));
-        let is_it = |it: &Connection| {
-            it.channel.owns(&packet)
-                && it.path.is_sealed == path.is_sealed
-                && (!is_open || it.path.address == path.address)
-        };
-        let Some(at) = self.connections.iter().position(is_it) else {
+        let Some(mut connection) = self.take_owner(&packet, &path) else {
             if let PacketBody::Open(offer) = packet.body
                 && packet.to == around.host.view().env.nonce
                 && stays(around.host)
             {
-                self.accept(around.host, offer, path, around.now);
+                self.accept(around, outlet, offer, path);
             }
             return Ok(None);
         };
-        let Connection { channel, transfer, .. } = &mut self.connections[at];
-        let result = transfer.receive(around, channel, packet.body);
+        let Connection { channel, transfer, .. } = &mut *connection;
+        let bytes = channel.receive(packet.body, &mut self.connections.uplink, around.now);
+        let result = transfer.receive(around, channel, &bytes);
         if matches!(transfer.goal(), Some(Goal::Pull)) && transfer.has_refused() {
             self.rests_until = around.now + self.pace.timeout_ms;
         }
@@ -146,43 +132,91 @@ impl Channels {
             _ => {}
         }
         if is_over {
-            self.connections[at].close(around.host, outlet);
-        } else if let Some(replaced) = self.pull_replaced_by(at) {
-            self.connections[replaced].close(around.host, outlet);
+            connection.close(around.host, outlet);
+        } else {
+            transfer.feed(around, channel);
+            if let Some(peer) = transfer.brings_all_of() {
+                self.close_pull(around.host, outlet, peer);
+            }
         }
+        self.connections.put(connection);
         result
     }
 
-    fn accept(&mut self, host: &Host, offer: Offer, path: Path, now: u64) {
-        if self.connections.len() - self.opened().count() >= MAX_ACCEPTED {
-            // An `Open` can be forged, so one that nobody has followed up makes room.
-            let is_unproven = |it: &Connection| it.transfer.peer().is_none();
-            let Some(oldest) = self.connections.iter().position(is_unproven) else { return };
-            self.connections.remove(oldest);
-        }
-        let settings = self.settings(&path);
-        let channel = Channel::accept(self.next_id(), offer, settings, now);
-        let transfer = Transfer::accept(host);
-        self.connections.push(Connection { path, channel, transfer, listener: None });
+    fn take_owner(&mut self, packet: &Packet<'_>, path: &Path) -> Option<Box<Connection>> {
+        let owner = if matches!(packet.body, PacketBody::Open(_)) {
+            // A copy of an `Open` from elsewhere gets a channel of its own, so it cannot take one.
+            self.connections.all().find(|it| it.channel.owns(packet) && it.path == *path)
+        } else {
+            self.connections.get(packet.to).filter(|it| it.path.is_sealed == path.is_sealed)
+        };
+        self.connections.take(owner?.channel.id())
     }
 
-    /// If the transfer `at` brings all updates of its peer too, returns the pull from that peer.
-    fn pull_replaced_by(&self, at: usize) -> Option<usize> {
-        let other = &self.connections[at].transfer;
-        if matches!(other.goal(), Some(Goal::Pull)) || !other.is_receiving() {
-            return None;
+    fn accept(
+        &mut self,
+        around: &mut Surroundings<'_>,
+        outlet: &mut Outlet,
+        offer: Offer,
+        path: Path,
+    ) {
+        let settings = self.settings(&path);
+        let channel = Channel::accept(self.next_id(), offer, settings, around.now);
+        let transfer = Transfer::accept(around.host);
+        let mark = around.whole_pushes_since;
+        let connection = Connection { path, channel, transfer, listener: None, mark };
+        self.connections.add(connection, around.now);
+        if self.connections.accepted_count() <= MAX_ACCEPTED {
+            return;
         }
-        self.connections.iter().position(|it| it.is_pull() && it.transfer.peer() == other.peer())
+        // An `Open` can be forged, so the oldest one that nobody has followed up makes room. That
+        // can be the new one. Its sender is told, and tries again with its next round.
+        let unproven = self.connections.all().filter(|it| it.transfer.peer().is_none());
+        if let Some(oldest) = unproven.min_by_key(|it| it.channel.started_at())
+            && let Some(mut oldest) = self.connections.take(oldest.channel.id())
+        {
+            oldest.close(around.host, outlet);
+        }
+    }
+
+    /// The connection stays until the next [`transmit`](Channels::transmit). So the pushes still
+    /// know that the last changes have come from a pull.
+    fn close(&mut self, host: &mut Host, outlet: &mut Outlet, id: u64) {
+        if let Some(mut connection) = self.connections.take(id) {
+            connection.close(host, outlet);
+            self.connections.put(connection);
+        }
+    }
+
+    /// Closes the pull from a peer, if there is one.
+    pub(super) fn close_pull(&mut self, host: &mut Host, outlet: &mut Outlet, peer: ShortId) {
+        let pull = self.connections.with(peer).find(|it| it.is_pull());
+        if let Some(id) = pull.map(|it| it.channel.id()) {
+            self.close(host, outlet, id);
+        }
     }
 
     /// Records that a peer has answered a call. Drops the channels to an earlier process of it.
     pub(super) fn on_answer(&mut self, peer: Sender<'_>, trip_ms: u64, now: u64) {
-        for it in self.connections.iter_mut().filter(|it| it.transfer.peer() == Some(peer.short)) {
-            it.channel.on_other_trip(trip_ms, now);
+        for mut connection in self.take_all_with(peer.short) {
+            if connection.listener.is_none_or(|nonce| nonce == peer.nonce) {
+                connection.channel.on_other_trip(trip_ms, now);
+                self.connections.put(connection);
+            }
         }
-        self.connections.retain(|it| {
-            it.transfer.peer() != Some(peer.short) || it.listener.is_none_or(|it| it == peer.nonce)
-        });
+    }
+
+    /// Sends the further packets for a member to the new address at which it has answered.
+    pub(super) fn redirect(&mut self, member: ShortId, address: &[u8]) {
+        for mut connection in self.take_all_with(member) {
+            connection.path.address = address.into();
+            self.connections.put(connection);
+        }
+    }
+
+    fn take_all_with(&mut self, peer: ShortId) -> Vec<Box<Connection>> {
+        let ids = Vec::from_iter(self.connections.with(peer).map(|it| it.channel.id()));
+        ids.into_iter().filter_map(|id| self.connections.take(id)).collect()
     }
 
     /// Closes the newest pull if the one before it is at least half as fast. That one has only been
@@ -199,9 +233,10 @@ impl Channels {
         if earlier_ms > 2 * newest_ms {
             return None;
         }
-        let newest = self.connections.iter_mut().rfind(|it| it.is_pull())?;
-        newest.close(host, outlet);
-        newest.transfer.peer()
+        let newest = self.pulls().last()?.id();
+        let peer = self.connections.get(newest)?.transfer.peer();
+        self.close(host, outlet, newest);
+        peer
     }
 
     /// Closes the channels of a host that may now end, so that no packets go to its successor.
@@ -213,83 +248,88 @@ impl Channels {
         outlet: &mut Outlet,
         farewell: u64,
     ) {
-        for connection in &mut self.connections {
-            match connection.transfer.goal() {
-                Some(Goal::Confirm(claim)) if claim.ticket != farewell => {}
-                _ => connection.close(host, outlet),
-            }
+        let is_needless = |it: &&Connection| match it.transfer.goal() {
+            Some(Goal::Confirm(claim)) => claim.ticket == farewell,
+            Some(Goal::Pull) | None => true,
+        };
+        let needless = self.connections.all().filter(is_needless);
+        for id in Vec::from_iter(needless.map(|it| it.channel.id())) {
+            self.close(host, outlet, id);
         }
     }
 
     pub(super) fn clear(&mut self) {
-        self.connections.clear();
+        self.connections = Connections::default();
     }
 
     /// Queues the packets that are due, and drops the channels that are over.
     pub(super) fn transmit(&mut self, around: &mut Surroundings<'_>, outlet: &mut Outlet) {
-        let now = around.now;
-        for Connection { path, channel, transfer, .. } in &mut self.connections {
-            transfer.feed(around, channel);
-            while let Some(packet) = channel.next_signal(now) {
+        while let Some(mut connection) = self.connections.take_with_signal(around.now) {
+            if let Some(packet) = connection.channel.next_signal(around.now) {
+                connection.path.send(around.host, outlet, packet);
+            }
+            if connection.channel.is_closed() {
+                self.connections.end(*connection);
+            } else {
+                self.connections.put(connection);
+            }
+        }
+        while outlet.channel_wait_ms() == 0
+            && let Some(mut connection) = self.connections.take_with_data(around.now)
+        {
+            let Connection { path, channel, transfer, .. } = &mut *connection;
+            if let Some(packet) = channel.next_data(&mut self.connections.uplink, around.now) {
                 path.send(around.host, outlet, packet);
             }
+            transfer.feed(around, channel);
+            self.connections.put(connection);
         }
-        // On a full link, short messages go first, and long ones one after the other. So one peer
-        // soon has a large value and passes it on, where all would otherwise wait for their copies.
-        // The peer that has most of a value goes first, even if a pause has given it a new channel.
-        let mut in_turn = Vec::from_iter(&mut self.connections);
-        in_turn.sort_by_key(|it| Reverse(it.transfer.peer_partial_len()));
-        for is_short in [true, false] {
-            for Connection { path, channel, .. } in &mut in_turn {
-                while (channel.unsent_len() < FIRST_MESSAGE_BYTES / 2 || !is_short)
-                    && outlet.channel_wait_ms() == 0
-                    && let Some(packet) = channel.next_data(now)
-                {
-                    path.send(around.host, outlet, packet);
-                }
-            }
-        }
-        self.connections.retain(|it| !it.channel.is_over(now));
     }
 
     /// The time at which [`transmit`](Channels::transmit) has work. No channel gets room for data
     /// before `room_at`.
     pub(super) fn due(&self, room_at: u64) -> Option<u64> {
-        let channels = self.connections.iter().map(|it| &it.channel);
-        let data = channels.clone().filter_map(Channel::data_due).map(|due| due.max(room_at));
-        channels.map(Channel::signal_due).chain(data).min()
+        let data_due = self.connections.data_due().map(|due| due.max(room_at));
+        self.connections.signal_due().into_iter().chain(data_due).min()
     }
 
     /// Whether a round with `peer` has been under way for more than an interval. A round in
     /// datagrams would take a part of a link that is probably slow.
     pub(super) fn is_long_busy_with(&self, peer: ShortId, now: u64) -> bool {
-        let is_old = |it: &Connection| it.channel.started_at() + self.pace.interval_ms < now;
-        self.connections.iter().any(|it| it.is_busy_with(peer) && is_old(it))
+        self.connections.with(peer).any(|it| self.is_long_busy(it, now))
+    }
+
+    /// All such peers, each with the mark after which it may lack changes.
+    pub(super) fn long_busy_peers(&self, now: u64) -> impl Iterator<Item = (ShortId, Mark)> {
+        let busy = self.connections.all().filter(move |it| self.is_long_busy(it, now));
+        busy.filter_map(|it| Some((it.transfer.peer()?, it.mark)))
+    }
+
+    fn is_long_busy(&self, connection: &Connection, now: u64) -> bool {
+        connection.is_busy() && connection.channel.started_at() + self.pace.interval_ms < now
     }
 
     /// Whether a round in datagrams should bring `peer` no updates. They would repeat those on its
     /// channel, or take the outlet from a channel that waits for it.
     pub(super) fn keeps_updates_from(&self, peer: Option<ShortId>, now: u64) -> bool {
-        self.connections.iter().any(|it| {
-            let is_held_back = it.channel.data_due().is_some_and(|due| due < now);
-            is_held_back || peer.is_some_and(|peer| it.is_busy_with(peer))
-        })
+        self.connections.data_due().is_some_and(|due| due < now)
+            || peer.is_some_and(|peer| self.connections.with(peer).any(Connection::is_busy))
     }
 
     /// The peers of this host's transfers that have needed more than an interval for a packet.
     pub(super) fn stalled_peers(&self, now: u64) -> Vec<ShortId> {
-        let stalled = self.opened().filter(|it| it.channel.delay_ms(now) > self.pace.interval_ms);
-        stalled.filter_map(|it| it.transfer.peer()).collect()
+        let is_stalled = |it: &&Connection| it.channel.delay_ms(now) > self.pace.interval_ms;
+        self.connections.opened().filter(is_stalled).filter_map(|it| it.transfer.peer()).collect()
     }
 
     pub(super) fn is_receiving_from(&self, peer: ShortId) -> bool {
-        let mut transfers = self.connections.iter().map(|it| &it.transfer);
-        transfers.any(|it| it.peer() == Some(peer) && it.is_receiving() && it.is_in_round())
+        self.connections
+            .with(peer)
+            .any(|it| it.transfer.is_receiving() && it.transfer.is_in_round())
     }
 
     pub(super) fn is_confirming(&self, peer: ShortId) -> bool {
-        let mut transfers = self.connections.iter().map(|it| &it.transfer);
-        transfers.any(|it| it.peer() == Some(peer) && matches!(it.goal(), Some(Goal::Confirm(_))))
+        self.connections.with(peer).any(|it| matches!(it.transfer.goal(), Some(Goal::Confirm(_))))
     }
 
     pub(super) fn is_pulling(&self) -> bool {
@@ -307,11 +347,7 @@ impl Channels {
     }
 
     fn pulls(&self) -> impl Iterator<Item = &Channel> {
-        self.connections.iter().filter(|it| it.is_pull()).map(|it| &it.channel)
-    }
-
-    fn opened(&self) -> impl Iterator<Item = &Connection> {
-        self.connections.iter().filter(|it| it.transfer.goal().is_some())
+        self.connections.opened().filter(|it| it.is_pull()).map(|it| &it.channel)
     }
 
     const fn settings(&self, path: &Path) -> ChannelSettings {
@@ -326,34 +362,5 @@ impl Channels {
     fn next_id(&mut self) -> u64 {
         self.id_count += 1;
         keyed_hash(self.id_key, self.id_count, b"")
-    }
-}
-
-impl Connection {
-    const fn is_pull(&self) -> bool {
-        matches!(self.transfer.goal(), Some(Goal::Pull))
-    }
-
-    fn is_busy_with(&self, peer: ShortId) -> bool {
-        let is_busy = self.transfer.is_in_round() || self.channel.unsent_len() > 0;
-        is_busy && self.transfer.peer() == Some(peer)
-    }
-
-    fn close(&mut self, host: &mut Host, outlet: &mut Outlet) {
-        if let Some(packet) = self.channel.close() {
-            self.path.send(host, outlet, packet);
-        }
-    }
-}
-
-impl Path {
-    fn send(&self, host: &mut Host, outlet: &mut Outlet, packet: Vec<u8>) {
-        let nonce = nonce(host.data.state.rng.u64(..));
-        match host.config().secrets.first() {
-            Some(secret) if self.is_sealed => {
-                outlet.add(&self.address, secret.seal(&packet, nonce))
-            }
-            _ => outlet.add(&self.address, packet),
-        }
     }
 }

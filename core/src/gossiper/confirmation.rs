@@ -91,6 +91,11 @@ impl Confirmations {
         self.requests.entry(member).or_insert(ConfirmationRequest { ticket, claim: None });
     }
 
+    /// The members with an open request.
+    pub(super) fn asked(&self) -> impl Iterator<Item = ShortId> {
+        self.requests.keys().copied()
+    }
+
     pub(super) fn retain(&mut self, is_open: impl Fn(ShortId) -> bool) {
         self.requests.retain(|member, _| is_open(*member));
     }

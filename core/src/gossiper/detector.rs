@@ -11,8 +11,9 @@
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
+use core::mem;
 
-use crate::gossiper::calls::{Call, Callee, Purpose};
+use crate::gossiper::call::{Call, Callee, Purpose};
 use crate::gossiper::card::{Tag, card_of, tag_of};
 use crate::gossiper::cardless::Cardless;
 use crate::gossiper::config::Pace;
@@ -41,11 +42,13 @@ pub(super) struct Detector {
     cardless: Cardless,
     /// The host's `change_count` and `member_change_count` when the cards were last read.
     seen: Option<(u64, u64)>,
-    /// The earliest time to read the cards again. Reading them is slow in a large cluster.
+    /// The calls that have had no answer since the last pass.
+    silent: Vec<Call>,
+    /// The earliest time of the next pass. It visits all members, which is slow in a large cluster.
     next_look: u64,
 }
 
-// Reading the doubts and the relays on the cards.
+// The pass, which draws all conclusions from cards and from silence.
 impl Detector {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: &Pace) -> Self {
         let mut own = OwnCard::new(address, pace);
@@ -60,50 +63,95 @@ impl Detector {
             mark(host, short, MemberState::Suspect);
         }
         let cardless = Cardless::default();
-        Detector { own, doubts: BTreeSet::new(), cardless, seen: None, next_look: 0 }
+        Detector {
+            own,
+            doubts: BTreeSet::new(),
+            cardless,
+            seen: None,
+            silent: Vec::new(),
+            next_look: 0,
+        }
     }
 
     /// The time at which to read the cards, if some have changed.
-    pub(super) fn due(&self, host: &Host) -> Option<u64> {
+    pub(super) fn cards_due(&self, host: &Host) -> Option<u64> {
         self.seen.is_none_or(|seen| seen.1 != host.member_change_count()).then_some(self.next_look)
     }
 
-    /// Reads the cards and versions that have changed. With `is_thorough`, it does so at once, and
-    /// also after writes that concern no card.
-    pub(super) fn follow(
-        &mut self,
-        host: &mut Host,
-        members: &mut Members,
-        is_thorough: bool,
-        now: u64,
-    ) -> NewCalls {
-        let has_changed = self.seen.is_none_or(|seen| seen.0 != host.change_count());
-        if !(is_thorough && has_changed || self.due(host).is_some_and(|at| at <= now)) {
-            return Vec::new();
+    /// The time of the next [pass](Detector::judge), if there is a reason for one.
+    pub(super) fn due(&self, host: &Host, members: &Members) -> Option<u64> {
+        let has_news = !self.silent.is_empty() || members.may_have_new_chains();
+        if has_news { Some(self.next_look) } else { self.cards_due(host) }
+    }
+
+    /// Whether to start an interval with a pass. Any write can refute a doubt, also without a card.
+    pub(super) fn has_work(&self, host: &Host, members: &Members) -> bool {
+        self.has_unread_versions(host) || members.has_any(Health::Cleared)
+    }
+
+    fn has_unread_versions(&self, host: &Host) -> bool {
+        self.seen != Some((host.change_count(), host.member_change_count()))
+    }
+
+    /// Records that a call has had no answer.
+    pub(super) fn on_silence(&mut self, call: Call) {
+        if call.purpose != Purpose::Challenge && call.callee.member.is_some() {
+            self.silent.push(call);
         }
-        let unproven = members.read_cards(host.view(), now);
-        follow_stops(host, members);
-        self.read_relays(members);
-        self.own.prune(members);
-        let cards = members.all().map(|member| &member.card).chain([self.own.card()]);
-        self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
-        self.cardless.read(host, members);
-        self.cardless.meet(host.view(), members, |copy| self.doubts.contains(&tag_of(copy)), now);
+    }
+
+    /// Reads the cards, judges the silent calls, and checks each member whose chain has changed.
+    pub(super) fn judge(&mut self, host: &mut Host, members: &mut Members, now: u64) -> NewCalls {
+        let unproven = if self.has_unread_versions(host) {
+            self.read_cards(host, members, now)
+        } else {
+            Vec::new()
+        };
+        // A member that loses its chain to a new card has not been silent, so it is not cut off.
+        members.read_relays(&self.own.card().relays);
+        let regained = members.connect().gained;
+        self.own.prune_miss(members);
 
         let mut calls = self.follow_doubts(host, members, now);
-        let mut lost = members.connect();
+        calls.extend(self.check_cleared(members, now));
+        let mut silent = mem::take(&mut self.silent);
+        silent.retain(|call| is_needed(members, call));
+        silent.iter().for_each(|call| forget_answers(members, call));
+        let mut lost = members.connect().lost;
+        // The silence of these is judged by itself.
+        for member in silent.iter().filter_map(|call| call.callee.member) {
+            lost.remove(&member);
+        }
+        for call in &silent {
+            calls.extend(self.judge_silence(host, members, call, now));
+        }
+        lost.extend(members.connect().lost);
         lost.extend(stranded_by(members, &calls));
         calls.extend(cut_off(members, lost));
-        self.choose_relay(members);
-        for relay in partners::untried_relays(members) {
-            calls.push((relay, Purpose::Ping));
+
+        if self.own.choose_relay(members) {
+            members.read_relays(&self.own.card().relays);
         }
+        calls.extend(self.recall_neighbours(members, &regained));
+        calls.extend(partners::untried_relays(members).into_iter().map(|it| (it, Purpose::Ping)));
         for short in unproven {
             calls.extend(prove(host, members, short));
         }
         self.seen = Some((host.change_count(), host.member_change_count()));
         self.next_look = now + members.count() as u64 / 8;
         calls
+    }
+
+    /// Returns the members that are new or have a new version, and are not marked as alive.
+    fn read_cards(&mut self, host: &mut Host, members: &mut Members, now: u64) -> Vec<ShortId> {
+        let unproven = members.read_cards(host.view(), now);
+        follow_stops(host, members);
+        self.own.prune_doubts(members);
+        let cards = members.all().map(|member| &member.card).chain([self.own.card()]);
+        self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
+        self.cardless.read(host, members);
+        self.cardless.meet(host.view(), members, |copy| self.doubts.contains(&tag_of(copy)), now);
+        unproven
     }
 
     /// Applies the doubts on the cards. Returns the checks that begin.
@@ -125,20 +173,8 @@ impl Detector {
         checks
     }
 
-    /// A member whose relay has left, stopped or changed has not been silent, so it is not cut off.
-    fn read_relays(&self, members: &mut Members) {
-        members.read_relays(&self.own.card().relays);
-        members.connect();
-    }
-
-    fn choose_relay(&mut self, members: &mut Members) {
-        if self.own.choose_relay(members) {
-            self.read_relays(members);
-        }
-    }
-
     /// Checks those members again that have answered a doubt a while ago, but not refuted it.
-    pub(super) fn check_cleared(&self, members: &mut Members, now: u64) -> NewCalls {
+    fn check_cleared(&self, members: &mut Members, now: u64) -> NewCalls {
         let is_due = |it: &&Member| {
             it.health == Health::Cleared && it.heard_at <= now.checked_sub(it.watch_ms * 2 / 5)
         };
@@ -152,25 +188,17 @@ impl Detector {
                 members.set_health(short, Health::Alive);
             }
         }
-        if !checks.is_empty() {
-            let lost = members.connect();
-            checks.extend(cut_off(members, lost));
-        }
         checks
     }
 
-    /// Calls the failed members of which a neighbour is back. A member that has failed together
-    /// with its neighbours has no doubt to refute, so it would give no sign of life by itself.
-    pub(super) fn recall_approached(&self, members: &mut Members) -> NewCalls {
-        let mut calls = Vec::new();
-        for short in members.take_approached() {
-            if let Some(member) = members.get(short)
-                && !self.doubts.contains(&member.tag)
-            {
-                calls.push((member.suspect(), Purpose::Recall));
-            }
-        }
-        calls
+    /// Calls the failed neighbours of the members that have `regained` a chain. A member that has
+    /// failed together with its neighbours has no doubt to refute, so it gives no sign of life.
+    fn recall_neighbours(&self, members: &Members, regained: &BTreeSet<ShortId>) -> NewCalls {
+        let neighbours = regained.iter().flat_map(|short| members.neighbours().of(*short));
+        let failed = neighbours
+            .filter_map(|short| members.get(short))
+            .filter(|it| it.health == Health::Failed && !self.doubts.contains(&it.tag));
+        failed.map(|member| (member.suspect(), Purpose::Recall)).collect()
     }
 
     /// Starts to judge the members whose cards are missing. Call this when no pull is under way.
@@ -213,7 +241,7 @@ impl Detector {
         let has_moved = members.on_answer(short, called, now);
         self.on_sign_of_life(host, members, short, now);
         if !was_direct {
-            members.connect();
+            members.on_reachable(short);
         }
         has_moved
     }
@@ -234,28 +262,23 @@ impl Detector {
             Health::CutOff | Health::Doubted | Health::Failed => {
                 let is_doubted = self.doubts.contains(&member.tag);
                 members.set_health(short, if is_doubted { Health::Cleared } else { Health::Alive });
-                members.connect();
+                members.on_reachable(short);
             }
         }
         mark(host, short, MemberState::Alive);
     }
 
-    /// Records that a call has had no answer.
-    pub(super) fn on_silence(
+    fn judge_silence(
         &mut self,
         host: &mut Host,
         members: &mut Members,
         call: &Call,
         now: u64,
     ) -> NewCalls {
-        if call.purpose == Purpose::Challenge || !is_needed(members, call) {
+        let Some(member) = call.callee.member.and_then(|it| members.get(it)) else {
             return Vec::new();
-        }
-        let Some(short) = call.callee.member else { return Vec::new() };
-        let Some(member) = members.get_mut(short) else { return Vec::new() };
-        // An early answer to another call counts only if that has gone to another address.
-        let is_on_route = call.callee.address == member.route.address();
-        member.route.on_silence(if is_on_route { early_end(call) } else { call.started });
+        };
+        let short = member.short;
         if member.is_direct() || member.health == Health::Stopped {
             return Vec::new();
         }
@@ -271,24 +294,16 @@ impl Detector {
         if call.purpose == Purpose::Check && is_unpublished && members.is_neighbour(short) {
             return Vec::from([check]);
         }
-        let mut lost = members.connect();
-        let mut calls = Vec::new();
-        if call.purpose == Purpose::Check {
-            members.set_health(short, Health::Failed);
-            mark(host, short, MemberState::Failed);
-        } else {
-            calls = self.judge_silence(members, short, call, now);
+        if call.purpose != Purpose::Check {
+            return self.miss_or_doubt(members, short, call, now);
         }
-        lost.extend(members.connect());
-        lost.extend(stranded_by(members, &calls));
-        lost.retain(|other| *other != short);
-        calls.extend(cut_off(members, lost));
-        self.choose_relay(members);
-        calls
+        members.set_health(short, Health::Failed);
+        mark(host, short, MemberState::Failed);
+        Vec::new()
     }
 
     /// Decides what follows from a silent call that was no check.
-    fn judge_silence(
+    fn miss_or_doubt(
         &mut self,
         members: &mut Members,
         short: ShortId,
@@ -306,8 +321,11 @@ impl Detector {
         let Some(member) = members.get(short) else { return Vec::new() };
         let part_ms = early_end(call) - call.started;
         if member.heard_at > Some(call.started) && member.route.is_bypassed_for(part_ms, now) {
+            let relays = self.own.card().relays.clone();
             self.own.miss(members, member, now);
-            members.read_relays(&self.own.card().relays);
+            if self.own.card().relays != relays {
+                members.read_relays(&self.own.card().relays);
+            }
         }
         let Some(member) = members.get(short) else { return Vec::new() };
         if member.health.is_in_doubt() || member.heard_at > Some(early_end(call)) {
@@ -353,6 +371,15 @@ const fn early_end(call: &Call) -> u64 {
     call.started + call.callee.timeout_ms / EARLY_PARTS
 }
 
+/// Records on the route of a silent call that the earlier answers no longer count.
+fn forget_answers(members: &mut Members, call: &Call) {
+    if let Some(member) = call.callee.member.and_then(|short| members.get_mut(short)) {
+        // An early answer to another call counts only if that has gone to another address.
+        let is_on_route = call.callee.address == member.route.address();
+        member.route.on_silence(if is_on_route { early_end(call) } else { call.started });
+    }
+}
+
 fn follow_stops(host: &mut Host, members: &mut Members) {
     let is_newly_stopped = |it: &&Member| it.card.is_stopped && it.health != Health::Stopped;
     for short in Vec::from_iter(members.all().filter(is_newly_stopped).map(|it| it.short)) {
@@ -373,7 +400,7 @@ fn stranded_by(members: &Members, calls: &NewCalls) -> Vec<ShortId> {
 
 /// Starts to check the members that have `lost` their chains. They usually name other relays before
 /// the first attempt of the check.
-fn cut_off(members: &mut Members, lost: Vec<ShortId>) -> NewCalls {
+fn cut_off(members: &mut Members, lost: BTreeSet<ShortId>) -> NewCalls {
     let mut checks = Vec::new();
     for short in lost {
         if let Some(member) = members.undoubted(short) {

@@ -1,6 +1,6 @@
 //! What a host knows of one other member that has a gossiper.
 
-use crate::gossiper::calls::Callee;
+use crate::gossiper::call::Callee;
 use crate::gossiper::card::{Card, Tag, tag_of};
 use crate::gossiper::config::transfer_ms;
 use crate::gossiper::route::Route;

@@ -1,14 +1,14 @@
 //! The members that have a gossiper, as their *cards* describe them, and which a host can call.
 //! A card is a text that is gossiped with a member's map.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::mem;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::Callee;
-use crate::gossiper::card::{Card, card_of, is_arriving, tag_of};
+use crate::gossiper::call::Callee;
+use crate::gossiper::card::{Card, Tag, card_of, is_arriving, tag_of};
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
 use crate::gossiper::member::{Health, Member, mark};
 use crate::gossiper::relays::Neighbours;
@@ -22,6 +22,7 @@ use crate::warnings::warning::Warning;
 use crate::wire::short::ShortId;
 
 const MAX_EVICTED: usize = 16;
+const MAX_ANSWERERS: usize = 16;
 
 /// An evicted member is called for this many of its failure timeouts, by default for an hour. Later
 /// its address may belong to another program.
@@ -32,16 +33,25 @@ pub(super) struct Members {
     pace: Pace,
     own: ShortId,
     all: BTreeMap<ShortId, Member>,
+    by_tag: BTreeMap<Tag, ShortId>,
     /// The members that have neither failed nor stopped, in ascending order.
     live: Vec<ShortId>,
+    /// The members that have answered last.
+    answerers: VecDeque<ShortId>,
     /// The addresses of the members that were evicted last, and until when to call them. A network
     /// partition can outlast an eviction.
     evicted: Vec<(Vec<u8>, u64)>,
     neighbours: Neighbours,
     /// The members with neighbours that answer this host, or to which a chain leads from those.
     connected: BTreeSet<ShortId>,
-    /// The failed members that may be in reach again, because a neighbour of theirs is back.
-    approached: BTreeSet<ShortId>,
+    /// Whether a member with neighbours has come into reach since `connected` was derived.
+    may_have_new_chains: bool,
+}
+
+/// The members whose chains have changed.
+pub(super) struct ChainChanges {
+    pub(super) gained: BTreeSet<ShortId>,
+    pub(super) lost: BTreeSet<ShortId>,
 }
 
 // The list of members, read from their cards.
@@ -51,11 +61,13 @@ impl Members {
             pace,
             own: view.own_short(),
             all: BTreeMap::new(),
+            by_tag: BTreeMap::new(),
             live: Vec::new(),
+            answerers: VecDeque::new(),
             evicted: Vec::new(),
             neighbours: Neighbours::default(),
             connected: BTreeSet::new(),
-            approached: BTreeSet::new(),
+            may_have_new_chains: false,
         }
     }
 
@@ -91,7 +103,8 @@ impl Members {
             members.push(member);
         }
         self.all = members.into_iter().map(|member| (member.short, member)).collect();
-        self.list_live();
+        self.by_tag = self.all().map(|member| (member.tag, member.short)).collect();
+        self.live = self.all().filter(|it| it.health.is_live()).map(|it| it.short).collect();
         unproven
     }
 
@@ -136,15 +149,20 @@ impl Members {
             let Pace { timeout_ms, bytes_per_second, .. } = self.pace;
             let card =
                 Card { address: address.into(), timeout_ms, bytes_per_second, ..Card::default() };
-            self.all.insert(short, Member::new(short, card, copy, now));
-            self.list_live();
+            self.insert(Member::new(short, card, copy, now));
         }
+    }
+
+    fn insert(&mut self, member: Member) {
+        self.list(member.short, member.health.is_live());
+        self.by_tag.insert(member.tag, member.short);
+        self.all.insert(member.short, member);
     }
 
     /// Removes a member that has turned out to have no gossiper.
     pub(super) fn remove(&mut self, short: ShortId) {
         self.all.remove(&short);
-        self.live.retain(|other| *other != short);
+        self.list(short, false);
     }
 
     /// Marks new members as suspect if the sender of their maps does not know them to be alive.
@@ -166,7 +184,7 @@ impl Members {
                 && let Some(card) = card_of(host.view(), copy)
             {
                 let member = Member::new(short, card, copy, now);
-                self.all.insert(short, Member { health: Health::Failed, ..member });
+                self.insert(Member { health: Health::Failed, ..member });
                 mark(host, short, MemberState::Failed);
             }
         }
@@ -174,18 +192,25 @@ impl Members {
 
     pub(super) fn set_health(&mut self, short: ShortId, health: Health) {
         let Some(member) = self.all.get_mut(&short) else { return };
-        let before = mem::replace(&mut member.health, health);
-        if before.is_live() != health.is_live() {
-            self.list_live();
-        }
+        member.health = health;
+        self.list(short, health.is_live());
     }
 
-    fn list_live(&mut self) {
-        self.live = self.all().filter(|it| it.health.is_live()).map(|it| it.short).collect();
+    fn list(&mut self, short: ShortId, is_live: bool) {
+        match self.live.binary_search(&short) {
+            Ok(at) if !is_live => drop(self.live.remove(at)),
+            Err(at) if is_live => self.live.insert(at, short),
+            _ => {}
+        }
     }
 
     pub(super) fn get(&self, short: ShortId) -> Option<&Member> {
         self.all.get(&short)
+    }
+
+    /// Returns the member whose last read version has this tag.
+    pub(super) fn tagged(&self, tag: Tag) -> Option<&Member> {
+        self.get(*self.by_tag.get(&tag)?)
     }
 
     /// Returns a member to change. Its health changes only by [`set_health`](Members::set_health).
@@ -272,7 +297,15 @@ impl Members {
             route.on_answer(&called.address, called.trip_ms, now);
         }
         self.evicted.retain(|(address, _)| *address != card.address);
+        self.answerers.retain(|other| *other != short);
+        self.answerers.truncate(MAX_ANSWERERS - 1);
+        self.answerers.push_front(short);
         is_proof && is_other
+    }
+
+    /// Some of the members that have answered last.
+    pub(super) fn answerers(&self) -> impl Iterator<Item = ShortId> {
+        self.answerers.iter().copied()
     }
 
     /// Records that another host has got a call to `called`.
@@ -286,7 +319,9 @@ impl Members {
     /// new process takes over the address of a dead one is normal. A host behind NAT can also have
     /// the same private address as another one. Both then have relays.
     pub(super) fn check_address(&mut self, host: &mut Host, short: ShortId, own: &Card) {
+        let is_relayed = self.is_relayed(short);
         if let Some(Member { route, card, heard_at: Some(heard_at), .. }) = self.all.get_mut(&short)
+            && !is_relayed
             && (card.relays.is_empty() || own.relays.is_empty())
             && route.take_misleading(heard_at.saturating_sub(card.timeout_ms / 2))
             && let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone())
@@ -323,8 +358,9 @@ impl Members {
 
 // The chains of relays.
 impl Members {
-    /// Reads the relays on all cards. Call [`connect`](Members::connect) next.
+    /// Reads the relays on all cards. The next [`connect`](Members::connect) follows them.
     pub(super) fn read_relays(&mut self, own_relays: &[ShortId]) {
+        self.may_have_new_chains = true;
         self.neighbours = Neighbours::default();
         self.neighbours.add(self.own, own_relays);
         let mut needs = Vec::from_iter(own_relays.iter().map(|it| (*it, self.pace.timeout_ms)));
@@ -340,32 +376,33 @@ impl Members {
         }
     }
 
-    /// Follows the chains again. Returns the members that have lost theirs.
-    pub(super) fn connect(&mut self) -> Vec<ShortId> {
+    /// Records that a member has begun to answer, or is no longer in doubt.
+    pub(super) fn on_reachable(&mut self, short: ShortId) {
+        self.may_have_new_chains |= self.neighbours.has_any(short);
+    }
+
+    pub(super) const fn may_have_new_chains(&self) -> bool {
+        self.may_have_new_chains
+    }
+
+    /// Follows the chains again. A member that has one is no longer cut off.
+    pub(super) fn connect(&mut self) -> ChainChanges {
+        self.may_have_new_chains = false;
         // An old answer does not show that a member has outlived its relays.
         let is_start = |short| {
             self.get(short).is_some_and(|it| it.is_direct() && !self.is_stranded(short, &it.card))
         };
         let connected = self.neighbours.chains(is_start, |short| self.is_sound(short));
         let before = mem::replace(&mut self.connected, connected);
-        for short in self.connected.difference(&before) {
+        let gained = &self.connected - &before;
+        for short in &gained {
             if let Some(member) = self.all.get_mut(short)
                 && member.health == Health::CutOff
             {
                 member.health = Health::Alive;
             }
-            for neighbour in self.neighbours.of(*short) {
-                if self.all.get(&neighbour).is_some_and(|it| it.health == Health::Failed) {
-                    self.approached.insert(neighbour);
-                }
-            }
         }
-        before.difference(&self.connected).copied().collect()
-    }
-
-    /// Returns the failed members of which a neighbour has got a chain since the last call.
-    pub(super) fn take_approached(&mut self) -> BTreeSet<ShortId> {
-        mem::take(&mut self.approached)
+        ChainChanges { gained, lost: &before - &self.connected }
     }
 
     /// Whether a member is live, and no card has an open doubt about it.

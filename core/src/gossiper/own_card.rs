@@ -58,9 +58,13 @@ impl OwnCard {
         }
     }
 
-    /// Removes the doubts and the miss that have been answered.
-    pub(super) fn prune(&mut self, members: &Members) {
-        self.card.doubts.retain(|tag| members.all().any(|member| member.tag == *tag));
+    /// Removes the doubts that have been refuted.
+    pub(super) fn prune_doubts(&mut self, members: &Members) {
+        self.card.doubts.retain(|tag| members.tagged(*tag).is_some());
+    }
+
+    /// Removes the miss, if its member has answered or has named a relay.
+    pub(super) fn prune_miss(&mut self, members: &Members) {
         let is_missed =
             |it: &Member| it.health.is_live() && !it.is_direct() && !members.is_relayed(it.short);
         self.card.misses.take_if(|tag| {
@@ -79,7 +83,7 @@ impl OwnCard {
 
     /// Removes the oldest doubt from a full card, unless it concerns a live member.
     pub(super) fn make_room_for_doubt(&mut self, members: &Members) {
-        let is_open = |tag| members.all().any(|it| it.tag == tag && it.health.is_live());
+        let is_open = |tag| members.tagged(tag).is_some_and(|it| it.health.is_live());
         if self.card.doubts.len() == MAX_DOUBTS && !is_open(self.card.doubts[0]) {
             self.card.doubts.remove(0);
         }

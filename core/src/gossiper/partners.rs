@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::Callee;
+use crate::gossiper::call::Callee;
 use crate::gossiper::member::Member;
 use crate::gossiper::members::Members;
 use crate::random;
@@ -16,6 +16,9 @@ const SPREAD: usize = 8;
 
 /// The number of *witnesses*: other members that are asked in turn to ping a silent member.
 const WITNESSES: usize = 3;
+
+/// A choice that is made for each silent member looks at only this many others.
+const CANDIDATES: usize = 32;
 
 /// Returns the member to gossip with in an interval. All hosts derive the same offset from
 /// `interval`, and go that far from their own position in the sorted, circular list of members.
@@ -34,7 +37,16 @@ pub(super) fn pick(
     count: usize,
     is_wanted: impl Fn(ShortId) -> bool,
 ) -> Vec<Callee> {
-    let mut rest = members.live().to_vec();
+    pick_among(members.live().to_vec(), members, rng, count, is_wanted)
+}
+
+fn pick_among(
+    mut rest: Vec<ShortId>,
+    members: &Members,
+    rng: &mut Rng,
+    count: usize,
+    is_wanted: impl Fn(ShortId) -> bool,
+) -> Vec<Callee> {
     let mut picked = Vec::new();
     let mut unreachable = None;
     while picked.len() < count && !rest.is_empty() {
@@ -87,21 +99,27 @@ pub(super) fn for_push(
 pub(super) fn witnesses(members: &Members, rng: &mut Rng, suspect: ShortId) -> Vec<Callee> {
     let is_other = |it| it != suspect && members.undoubted(it).is_some();
     let is_fit = |it| is_other(it) && members.is_callable(it);
-    let mut witnesses = Vec::new();
-    if members.neighbours().has_any(suspect) {
-        // Any other witness would rely on these, even while they are slow to answer.
-        let is_neighbour = |it| {
-            is_other(it) && members.is_direct(it) && members.neighbours().are_linked(suspect, it)
-        };
-        witnesses = pick(members, rng, WITNESSES, is_neighbour);
+    // Any other witness would rely on its neighbours, even while they are slow to answer.
+    let is_direct = |it: &ShortId| is_other(*it) && members.is_direct(*it);
+    let neighbours = members.neighbours().of(suspect).filter(is_direct).take(CANDIDATES);
+    let mut witnesses = pick_among(neighbours.collect(), members, rng, WITNESSES, |_| true);
+    if witnesses.is_empty() {
+        // The same numbers of `rng` should pick the same witnesses, whichever has answered last.
+        let mut answerers = Vec::from_iter(members.answerers().filter(is_direct));
+        answerers.sort_unstable();
+        witnesses = pick_among(answerers, members, rng, WITNESSES, is_fit);
     }
     if witnesses.is_empty() {
-        witnesses = pick(members, rng, WITNESSES, |it| is_fit(it) && members.is_direct(it));
-    }
-    if witnesses.is_empty() {
-        witnesses = pick(members, rng, WITNESSES, is_fit);
+        witnesses = pick_among(candidates(members, rng).collect(), members, rng, WITNESSES, is_fit);
     }
     witnesses
+}
+
+/// Returns some live members in a row, from a random one on.
+fn candidates<'a>(members: &'a Members, rng: &mut Rng) -> impl Iterator<Item = ShortId> + use<'a> {
+    let live = members.live();
+    let (before, after) = live.split_at(random::below(rng, live.len() + 1));
+    after.iter().chain(before).copied().take(CANDIDATES)
 }
 
 /// Returns the relays that this host has not called yet. An answer makes their neighbours relayed.
@@ -116,6 +134,7 @@ pub(super) fn untried_relays(members: &Members) -> Vec<Callee> {
 /// another address, the relays of that member, and further members, which may be down too.
 pub(super) fn on_overdue(
     members: &mut Members,
+    rng: &mut Rng,
     short: ShortId,
     started: u64,
     now: u64,
@@ -136,19 +155,17 @@ pub(super) fn on_overdue(
         }
     }
     if is_new && !is_expected {
-        callees.extend(spread(members, short, now));
+        callees.extend(spread(members, rng, now));
     }
     callees
 }
 
-/// Returns the next members after `short` that have not been chosen for a failure timeout.
-fn spread(members: &mut Members, short: ShortId, now: u64) -> Vec<Callee> {
-    let live = members.live();
-    let (before, after) = live.split_at(live.partition_point(|other| *other < short));
+/// Returns some members that have not been chosen for a failure timeout.
+fn spread(members: &mut Members, rng: &mut Rng, now: u64) -> Vec<Callee> {
     let is_due = |it: &ShortId| {
         members.is_callable(*it) && members.get(*it).is_some_and(|it| it.spared_until <= now)
     };
-    let chosen = Vec::from_iter(after.iter().chain(before).copied().filter(is_due).take(SPREAD));
+    let chosen = Vec::from_iter(candidates(members, rng).filter(is_due).take(SPREAD));
     let mut callees = Vec::new();
     for short in chosen {
         if let Some(member) = members.get_mut(short) {

@@ -4,7 +4,8 @@
 use alloc::vec::Vec;
 
 use crate::gossiper::arrival::ReceivedMessage;
-use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
+use crate::gossiper::call::{Call, Callee, Purpose};
+use crate::gossiper::calls::Calls;
 use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::{Pace, transfer_ms};
 use crate::gossiper::members::Members;

@@ -1,5 +1,5 @@
 //! Sends new changes to members at once. Such a *push* is an Ack message that nobody has asked for.
-//! If it is lost, the regular gossip rounds deliver the changes.
+//! If it is lost, the regular rounds deliver the changes, or it is [repeated](super::repeats).
 //!
 //! Each host pushes each change once. Changes above the rate limit wait and go out together. If
 //! they do not fit into one datagram, the push says `more`, and its receivers start a round.
@@ -10,27 +10,18 @@ use core::mem;
 use fastrand::Rng;
 
 use crate::data::Data;
-use crate::data::outbox::Item;
 use crate::gossiper::card::card_of;
+use crate::gossiper::compose::Push;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::partners;
-use crate::maps::log::scan::Quota;
-use crate::round::put::Labels;
-use crate::stream::changes::{SentCopies, put_outbox, put_own};
 use crate::stream::cursor::Mark;
-use crate::wire::ages::Ages;
-use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, More, Writer};
 use crate::wire::short::ShortId;
 
 /// The rate limit for pushes, in full datagrams per gossip interval. A push counts once, however
 /// many members receive it.
 const BUDGETS_PER_INTERVAL: u64 = 2;
-
-/// The bytes of a push that are reserved for the section `more` and the other sections' headers.
-const RESERVED_LEN: usize = More::LEN + 8 + Ages::BARE_LEN;
 
 pub(super) struct News {
     message: Vec<u8>,
@@ -62,6 +53,8 @@ impl News {
 #[derive(Debug)]
 pub(super) struct Pushes {
     sent: Mark,
+    /// The pushes since this mark have had all changes, and have left none to a round.
+    whole_since: Mark,
     /// The time at which all pushes so far would have been sent at exactly the rate limit.
     paid_at: u64,
     /// The earliest time of the next push.
@@ -74,7 +67,12 @@ impl Pushes {
     pub(super) fn new(data: &mut Data) -> Self {
         data.sinks.outbox.is_used = true;
         data.sinks.outbox.is_relaying = true;
-        Pushes { sent: Mark::of(data), paid_at: 0, due: 0, untold: None }
+        let sent = Mark::of(data);
+        Pushes { sent, whole_since: sent, paid_at: 0, due: 0, untold: None }
+    }
+
+    pub(super) const fn whole_since(&self) -> Mark {
+        self.whole_since
     }
 
     pub(super) fn has_news(&self, data: &Data) -> bool {
@@ -107,68 +105,37 @@ impl Pushes {
         let view = &data.state.view;
         let outbox = &data.sinks.outbox;
         let end = Mark::of(data);
-        let mut from = mem::replace(&mut self.sent, end);
+        let from = mem::replace(&mut self.sent, end);
         let has_stopped = || card_of(view, view.own()).is_some_and(|card| card.is_stopped);
         let is_departure = from.own != end.own && (!view.own().is_running() || has_stopped());
         let sources = || outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
         let has_own_writes = from.own != end.own || sources().any(|it| it == view.own_short());
         let loading_from = sources().find(|it| !has_own_writes && is_loading_from(*it));
-        let mut sources = sources().chain(loaded_from);
-        let source =
-            sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
+        let senders = || sources().chain(loaded_from);
+        let source = senders()
+            .next()
+            .filter(|first| from.own == end.own && senders().all(|it| it == *first));
 
-        let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
-        let start = out.len();
-        let last = out.len() + out.remaining() - RESERVED_LEN;
-        let free = |out: &Vec<u8>, labels: &Labels| {
-            let used = out.len() + labels.len();
-            Quota { bytes: last.saturating_sub(used), entries: usize::MAX }
-        };
-        let mut labels = Labels::default();
-        from.own = from.own.max((end.own.0, 0));
-        // Writing advances `from`. If some changes do not fit, `from` does not reach `end`.
-        out.delta(usize::MAX, 1, |out, _| {
-            let for_own = free(out, &labels);
-            let _ = put_own(out, &mut labels, view, &mut from.own, None, for_own, 0);
-            let free = free(out, &labels);
-            let len = out.len();
-            let own_labels = labels.clone();
-            let mut first = from.outbox;
-            let progress = (&mut from.outbox, &mut SentCopies::default());
-            let _ = put_outbox(out, &mut labels, view, outbox, progress, free, |_| true);
-            if from != end {
-                // The receivers start a round anyway, and have most of these shared keys already.
-                out.truncate(len);
-                labels = own_labels;
-                let is_map = |item: &Item| view.copies.at(item.short).is_some();
-                let progress = (&mut first, &mut SentCopies::default());
-                let _ = put_outbox(out, &mut labels, view, outbox, progress, free, is_map);
-            }
-        });
-        let has_more = from != end || loaded_from.is_some();
-        if has_more && loading_from.is_some() {
+        let mut push = Push::new(data, from, None, &terms);
+        if push.has_more {
+            self.whole_since = end;
+        }
+        push.has_more |= loaded_from.is_some();
+        if push.has_more && loading_from.is_some() {
             if is_relay {
                 self.untold = loading_from;
             }
             return None;
         }
-        if has_more {
-            out.more(More { left: 1, from: None });
-        }
-        if out.len() == start {
+        if push.is_empty() {
             return None;
         }
-        let Labels { ages, deadlines } = labels;
-        Extensions { ages: Ages::of(ages), deadlines, ..Extensions::default() }.put(&mut out);
-        data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
-        let len = if has_more { pace.budget } else { out.len() } as u64;
+        let has_more = push.has_more;
+        let message = push.finish(data, &terms);
+        let len = if has_more { pace.budget } else { message.len() } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);
         self.paid_at = self.paid_at.max(now) + cost_ms;
         self.due = self.paid_at.saturating_sub(pace.interval_ms);
-        Some(News {
-            message: terms.pack(out.finish(), true, data.state.rng.u64(..)),
-            source,
-            is_departure,
-        })
+        Some(News { message, source, is_departure })
     }
 }

@@ -4,7 +4,8 @@
 use fastrand::Rng;
 
 use crate::gossiper::arrival::ReceivedMessage;
-use crate::gossiper::calls::{Callee, Calls, Purpose};
+use crate::gossiper::call::{Callee, Purpose};
+use crate::gossiper::calls::Calls;
 use crate::gossiper::compose;
 use crate::gossiper::config::Pace;
 use crate::gossiper::detector::{self, Detector};

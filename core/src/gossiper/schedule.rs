@@ -4,7 +4,8 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Callee, Calls, Purpose};
+use crate::gossiper::call::{Callee, Purpose};
+use crate::gossiper::calls::Calls;
 use crate::gossiper::catch_up::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;

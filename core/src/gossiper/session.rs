@@ -11,6 +11,7 @@ use crate::host::steps::Answer;
 use crate::round::lack::Lacks;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::shared::sections;
+use crate::stream::cursor::Mark;
 use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerPage, Span};
@@ -39,6 +40,8 @@ pub(super) struct Surroundings<'a> {
     pub(super) stage: StartStage,
     /// Whether a peer has told of new updates, which wait for a pull.
     pub(super) has_waiting_news: bool,
+    /// The pushes since this mark have had all changes of the host.
+    pub(super) whole_pushes_since: Mark,
     pub(super) now: u64,
 }
 

@@ -18,7 +18,6 @@ use crate::host::Host;
 use crate::round::lack::{Lacks, is_own};
 use crate::stream::{Exchange, Mode, Rounds, Stream};
 use crate::wire::call::StartStage;
-use crate::wire::packet::PacketBody;
 use crate::wire::short::ShortId;
 
 /// Why this host opens a channel.
@@ -100,6 +99,12 @@ impl Transfer {
         self.goal().is_some() || self.session.peer().is_some_and(|peer| !peer.is_pulling)
     }
 
+    /// The peer, if this is a confirmation that brings all its updates too. It replaces a pull.
+    pub(super) fn brings_all_of(&self) -> Option<ShortId> {
+        let is_pull = matches!(self.goal(), Some(Goal::Pull));
+        if self.is_receiving() && !is_pull { self.peer() } else { None }
+    }
+
     /// Whether a round is under way.
     pub(super) fn is_in_round(&self) -> bool {
         match &self.end {
@@ -117,20 +122,19 @@ impl Transfer {
         self.session.peer_partial_len()
     }
 
-    /// Handles a packet of the channel. Returns an outcome if it has led to one.
+    /// Handles the next bytes of the channel. Returns an outcome if they have led to one.
     pub(super) fn receive(
         &mut self,
         around: &mut Surroundings<'_>,
-        channel: &mut Channel,
-        packet: PacketBody<'_>,
+        channel: &Channel,
+        bytes: &[u8],
     ) -> Result<Option<TransferOutcome>, Error> {
-        let bytes = channel.receive(packet, around.now);
         let rounds = self.rounds();
         let busy_ms = channel.busy_ms();
         let respond = |message: &[u8], terms| self.session.respond(around, message, terms, busy_ms);
         match &mut self.end {
-            End::Initiator { stream, .. } => stream.receive_with(&bytes, respond)?,
-            End::Responder(exchange) => exchange.receive_with(&bytes, respond)?,
+            End::Initiator { stream, .. } => stream.receive_with(bytes, respond)?,
+            End::Responder(exchange) => exchange.receive_with(bytes, respond)?,
         }
         if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
             return Ok(Some(TransferOutcome::Undecoded { peer, cells }));

@@ -41,9 +41,11 @@ impl Sample {
     /// Whether a comparison on a stream has found enough for one answer, after this many copies and
     /// bytes of missing shared keys. The next message continues where it ends.
     pub(super) fn is_full(&self, digest: &Digest<'_>, copies: usize, key_bytes: usize) -> bool {
-        self.policy.resumes
-            && (copies >= digest.len() + self.max_copies
-                || key_bytes / MIN_PARTICIPANT_DELTA_LEN > self.max_copies)
+        // A first answer that has the large values last must find the small ones after them.
+        let skips_large = self.policy.defers_large && digest.range.first == 0;
+        let has_enough_bytes = key_bytes / MIN_PARTICIPANT_DELTA_LEN > self.max_copies;
+        let has_enough_copies = copies >= digest.len() + self.max_copies;
+        self.policy.resumes && (has_enough_copies || has_enough_bytes && !skips_large)
     }
 
     /// Returns the subrange of the digest's range in which to compare every local copy.

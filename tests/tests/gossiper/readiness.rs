@@ -252,7 +252,8 @@ fn a_plain_host_tells_a_newcomer_of_a_partial_comparison_that_has_found_nothing(
     *gossiper = Some(Gossiper::new(host, options(1)).expect("valid options"));
     net.log = Some(Vec::new());
     net.pump(1);
-    net.run(5_000);
+    // One of these rounds has a routine digest.
+    net.run(10_000);
     let answers = net.log.iter().flatten().filter(|it| it.from == 0);
     let answers = Vec::from_iter(answers.map(|it| Message::decode(&it.bytes).expect("a message")));
     assert!(answers.iter().any(|it| it.more.is_some() && it.delta.is_none()));

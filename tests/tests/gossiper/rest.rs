@@ -309,7 +309,7 @@ fn all_notice_the_deaths_of_hundreds_of_devices() {
 #[test]
 #[ignore = "a slow simulation"]
 fn devices_that_share_a_network_behind_nat_come_to_rest() {
-    let net = &mut cluster(1, 3);
+    let net = &mut cluster(3, 3);
     for at in 3..28 {
         net.link(at).has_nat = true;
         net.link(at).site = Some(1);

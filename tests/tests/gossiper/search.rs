@@ -1,6 +1,6 @@
-//! Mixes service names, NAT, reused addresses, unequal links and a small MTU with loss, partitions,
-//! deaths and writes. In the end, all members must be ready, agree on the living, and have
-//! what the programs wrote.
+//! Mixes service names, NAT, reused addresses, unequal and shared links and a small MTU with loss,
+//! partitions, deaths and writes. In the end, all members must be ready, agree on the living, and
+//! have what the programs wrote.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -91,15 +91,23 @@ fn reached(member: &Member, key: &[u8], writes: &[Write]) -> usize {
 fn start(net: &mut Cluster, rng: &mut Rng, written: &mut Written) {
     let at = rng.usize(2..=net.processes.len().min(7));
     written.kill(net, at);
+    net.stop_tcp(at);
     let (mut options, link) = (options(at), net.link(at));
     options.seeds.push(name(SERVICE));
     *link = Default::default();
-    match rng.u8(..5) {
+    match rng.u8(..6) {
         0 => (link.has_nat, options.address) = (true, name(NOBODY)),
         1 => options.address = name(rng.usize(1..at)),
         2 => {
             (link.upload, link.download) = (Some(5_000), Some(5_000));
             options.bytes_per_second = 4_000;
+        }
+        3 => {
+            link.upload = Some(50_000);
+            link.download = Some(50_000);
+            link.queue_ms = Some(200);
+            link.has_policer = rng.bool();
+            net.start_tcp(NOBODY, at);
         }
         _ => {}
     }

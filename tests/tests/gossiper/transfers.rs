@@ -1,9 +1,9 @@
 //! A long transfer holds up nothing else, and no kind of program holds up a transfer.
 
 use plasmid_core::{Config, MessageKind, Status};
-use plasmid_tests::datagrams::{Member, Network, Process, name, options};
+use plasmid_tests::datagrams::{CHANNEL, Member, Network, Process, name, options};
 
-use super::{Cluster, cluster, cluster_with, has_shared, join, seeds, set, share};
+use super::{Cluster, NOBODY, cluster, cluster_with, has_shared, join, seeds, set, share};
 
 /// Adds a member whose link carries 20 kB/s, and waits until it is ready.
 fn join_slowly(net: &mut Cluster) {
@@ -74,6 +74,111 @@ fn send_messages_beside_a_large_value(seed: u64) {
     net.until(60_000, has_shared("large")).expect("the value");
 }
 
+/// The place of the kind in an unsealed packet, and two of the kinds.
+const KIND_AT: usize = 9;
+const OPEN: u8 = 0;
+const CLOSE: u8 = 4;
+
+fn is_packet(kind: u8, datagram: &[u8]) -> bool {
+    datagram[0] == CHANNEL && datagram[KIND_AT] == kind
+}
+
+/// Writes 800 KB, as one value or as many.
+fn share_much(net: &mut Cluster, count: usize) {
+    for key in (0..count).map(name) {
+        net.processes[0].host.set_shared(&key, &vec![7; 800_000 / count], None).expect("a write");
+    }
+    net.pump(0);
+}
+
+/// Sends a message and writes a flag. The pushes are lost, and all else for `outage_ms`.
+fn write_unheard(net: &mut Cluster, at: usize, outage_ms: u64) {
+    net.loss = Box::new(move |from, _| f64::from(from == at));
+    net.processes[at].host.broadcast(b"", b"reboot").expect("a message");
+    share(net, at, "flag", b"on");
+    net.run(outage_ms);
+    net.loss = Box::new(|_, _| 0.0);
+}
+
+#[test]
+fn a_lost_push_is_repeated_beside_a_transfer_which_keeps_its_channel() {
+    seeds(16, |seed| {
+        let (writer, reader) = [(0, 1), (1, 0)][seed as usize % 2];
+        let net = &mut cluster(seed, 1);
+        join_slowly(net);
+        let subscription = net.processes[reader].host.subscribe(b"");
+        share_much(net, [1, 2_000][seed as usize / 2 % 2]);
+        net.run(5_000 + seed % 10 * 770);
+        net.log = Some(Vec::new());
+        write_unheard(net, writer, [0, 4_000][seed as usize / 4 % 2]);
+        net.until(3_000, has_shared("flag")).expect("the flag");
+        let messages = net.processes[reader].host.take_messages(subscription, 10);
+        assert_eq!(Vec::from_iter(messages.iter().map(|it| it.kind())), [MessageKind::Message]);
+        net.run(5_000);
+        assert!(!net.log.iter().flatten().any(|it| is_packet(OPEN, &it.bytes)));
+    });
+}
+
+#[test]
+fn a_push_that_is_lost_just_before_a_transfer_is_repeated_too() {
+    for writer in 0..2 {
+        let net = &mut cluster(1, 1);
+        join_slowly(net);
+        share_much(net, 2_000);
+        write_unheard(net, writer, 0);
+        net.until(3_000, has_shared("flag")).expect("the flag");
+    }
+}
+
+/// Each key has another place in the order of short ids.
+#[test]
+fn shared_keys_that_fit_into_no_push_pass_a_large_value() {
+    let net = &mut cluster(1, 1);
+    join_slowly(net);
+    share_much(net, 1);
+    net.run(2_000);
+    let keys = Vec::from_iter((0..5).map(|number| format!("news{number}")));
+    keys.iter().for_each(|key| share(net, 0, key, &[7; 1_500]));
+    net.until(8_000, |it| keys.iter().all(|key| has_shared(key)(it))).expect("the keys");
+}
+
+#[test]
+fn a_transfer_follows_its_member_to_a_new_address() {
+    let net = &mut cluster(1, 1);
+    for at in 1..3 {
+        net.link(at).download = Some(100_000);
+        net.link(at).has_nat = true;
+        join(net, |it| it.address = name(NOBODY));
+        net.stop(at);
+    }
+    net.pump(1);
+    net.run(20_000);
+    share_much(net, 1);
+    net.run(2_000);
+    net.processes.swap(1, 2);
+    net.stop(1);
+    net.pump(2);
+    // The link needs 6 s for the rest, and a silent channel would end after 10 s.
+    net.until(10_000, has_shared("h0")).expect("the value");
+}
+
+#[test]
+fn a_gossiper_with_too_many_channels_tells_whom_it_refuses() {
+    let net = &mut cluster(1, 2);
+    net.log = Some(Vec::new());
+    share_much(net, 1);
+    net.run(2_000);
+    let log = net.log.take().expect("a log");
+    let open = log.iter().find(|it| is_packet(OPEN, &it.bytes)).expect("an Open");
+    let mut refusals = 0;
+    for from in 100..400 {
+        net.processes[0].receive(&open.bytes, from, net.now_ms);
+        let answers = net.processes[0].transmit(net.now_ms);
+        refusals += answers.iter().filter(|(_, bytes)| is_packet(CLOSE, bytes)).count();
+    }
+    assert_eq!(refusals, 300 - 256);
+}
+
 #[test]
 fn a_leaver_need_not_fetch_what_it_lacks() {
     seeds(4, |seed| {
@@ -83,7 +188,7 @@ fn a_leaver_need_not_fetch_what_it_lacks() {
         net.run(3_000);
         share(net, 1, "last", &[7; 5_000]);
         leave(net, 1);
-        await_leavers(net, 8_000).expect("a confirmation");
+        await_leavers(net, 2_000).expect("a confirmation");
         assert!(has_shared("last")(&net.processes[0]));
     });
 }
