@@ -13,6 +13,7 @@ mod foca;
 mod library;
 mod ours;
 mod runs;
+mod sharing;
 #[path = "../../../../../../tests/src"]
 mod simulated {
     #[allow(dead_code, unused_imports, reason = "the tests use the rest")]
@@ -21,8 +22,10 @@ mod simulated {
 mod tables;
 
 const USUAL: Case = Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10 };
-const PARTS: [&str; 9] =
-    ["hosts", "loss", "budget", "delay", "transfer", "links", "steady", "guests", "nat"];
+const PARTS: [&str; 12] = [
+    "hosts", "loss", "budget", "delay", "transfer", "links", "shared", "long", "crowd", "steady",
+    "guests", "nat",
+];
 const LIBRARIES: [&str; 3] = [Plasmid::NAME, Chitchat::NAME, Foca::NAME];
 
 /// Returns the cases of a part, or the single case `HOSTS,LOSS,BUDGET,DELAY`.
@@ -34,6 +37,7 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "delay" => [1, 100].map(|delay_ms| Case { delay_ms, ..USUAL }).into(),
         "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
         "links" => vec![Case { hosts: 2, ..USUAL }],
+        "shared" | "long" | "crowd" => vec![USUAL],
         "guests" => vec![Case { hosts: 6, delay_ms: 5, ..USUAL }],
         "nat" => [31, 101, 301].map(|hosts| Case { hosts, ..USUAL }).into(),
         "transfer" => {
@@ -110,6 +114,9 @@ fn main() -> ExitCode {
                 tables::head(tables::NAT);
                 cases.into_iter().for_each(tables::nat);
             }
+            "shared" => sharing::print_shared_links(),
+            "long" => sharing::print_long_transfers(),
+            "crowd" => sharing::print_crowds(cases[0]),
             "links" => print_links(cases[0], &libraries),
             _ => print(&cases, &libraries, part == "transfer"),
         }

@@ -5,7 +5,7 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::library::{Case, Library, Line, NEWS, Store};
 use crate::ours::Plasmid;
-use crate::simulated::datagrams::Network;
+use crate::simulated::datagrams::{Network, Process};
 
 const WRITES: usize = 7;
 const IDLE_S: u64 = 30;
@@ -35,13 +35,17 @@ struct Usage {
 
 impl Usage {
     fn of<L>(network: &Network<L>, hosts: usize) -> Usage {
-        let time = clock_gettime(ClockId::ThreadCPUTime);
         Usage {
             seconds: seconds(Some(network.now_ms)),
             bytes: network.sent.iter().sum::<u64>() as f64 / hosts as f64,
-            processor_s: (time.tv_sec as f64 + time.tv_nsec as f64 / 1e9) / hosts as f64,
+            processor_s: processor_s() / hosts as f64,
         }
     }
+}
+
+pub(crate) fn processor_s() -> f64 {
+    let time = clock_gettime(ClockId::ThreadCPUTime);
+    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
 /// Runs `work`, and returns its result and what it has used.
@@ -63,7 +67,7 @@ pub(crate) fn seconds(ms: Option<u64>) -> f64 {
     ms.map_or(f64::INFINITY, |ms| ms as f64 / 1000.0)
 }
 
-pub(crate) fn network<L: Library>(case: Case, seed: u64) -> Network<L> {
+pub(crate) fn network<L: Process>(case: Case, seed: u64) -> Network<L> {
     let mut network = Network::new(seed);
     network.delay_ms = (case.delay_ms, case.delay_ms);
     network.loss = Box::new(move |_, _| f64::from(case.loss_percent) / 100.0);
