@@ -42,6 +42,10 @@ const MAX_EXCESS_LOSSES: u64 = 12;
 /// The same for all channels together. These count a loss late, and so often many in a row.
 const MAX_SHARED_EXCESS_LOSSES: u64 = 32;
 
+/// After all channels have overloaded their uplink, no start ignores a loss for this many arrivals.
+/// Otherwise each start in turn would overload it again.
+const CAUTIOUS_ARRIVALS: u64 = 1000;
+
 /// After this many losses, a window starts again. A short outage may have left it a low floor.
 const LOSSES_PER_START: u64 = 64;
 
@@ -53,6 +57,8 @@ pub(crate) struct Uplink {
     other_windows: u64,
     /// Each of many channels has too few segments to notice an overload soon by itself.
     excess_losses: u64,
+    /// What is left of [`CAUTIOUS_ARRIVALS`].
+    caution: u64,
 }
 
 impl Uplink {
@@ -71,8 +77,20 @@ impl Uplink {
         (self.other_senders + 1) as f64
     }
 
-    const fn is_overloaded(&self) -> bool {
-        self.other_senders > 0 && self.excess_losses == MAX_SHARED_EXCESS_LOSSES
+    const fn on_arrived(&mut self, count: u64) {
+        self.excess_losses = self.excess_losses.saturating_sub(count);
+        self.caution = self.caution.saturating_sub(count);
+    }
+
+    /// Returns whether the loss shows an overload by several channels.
+    fn on_lost(&mut self) -> bool {
+        self.excess_losses = (self.excess_losses + 1).min(MAX_SHARED_EXCESS_LOSSES);
+        let is_overloaded =
+            self.other_senders > 0 && self.excess_losses == MAX_SHARED_EXCESS_LOSSES;
+        if is_overloaded {
+            self.caution = CAUTIOUS_ARRIVALS;
+        }
+        is_overloaded
     }
 }
 
@@ -137,11 +155,7 @@ impl CongestionWindow {
 
     /// Records that `count` segments have arrived, of `under_way`.
     pub(super) fn on_arrived(&mut self, count: u64, under_way: u64, uplink: &mut Uplink) {
-        // A full queue can drop only the segments of the other channels.
-        if self.is_starting && uplink.is_overloaded() {
-            self.on_overload(self.size / 2.0, uplink);
-        }
-        uplink.excess_losses = uplink.excess_losses.saturating_sub(count);
+        uplink.on_arrived(count);
         let is_used = 2.0 * under_way as f64 >= self.size;
         if !is_used {
             return;
@@ -161,11 +175,11 @@ impl CongestionWindow {
         self.last_lost = index;
         self.excess_losses =
             (self.excess_losses.saturating_sub(arrived) + 1).min(MAX_EXCESS_LOSSES);
-        uplink.excess_losses = (uplink.excess_losses + 1).min(MAX_SHARED_EXCESS_LOSSES);
+        let is_overloaded = uplink.on_lost() || self.excess_losses == MAX_EXCESS_LOSSES;
         if index <= self.shrunk_until {
             return;
         }
-        if self.excess_losses == MAX_EXCESS_LOSSES || uplink.is_overloaded() {
+        if is_overloaded || self.is_starting && uplink.caution > 0 {
             self.on_overload(self.size / 2.0, uplink);
         } else if !self.is_starting {
             self.shrink_to((AFTER_LOSS * self.size).max(self.floor as f64));
@@ -185,7 +199,7 @@ impl CongestionWindow {
             return;
         }
         let min = MIN_TOTAL / uplink.senders();
-        if self.size > min {
+        if self.size > 1.5 * min {
             let half_full = self.size * (self.base_ms + MAX_QUEUE_MS / 2) as f64 / ms as f64;
             self.on_overload(half_full.max(min), uplink);
         } else {
