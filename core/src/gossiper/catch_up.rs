@@ -164,18 +164,25 @@ impl Channels {
         let channel = Channel::accept(self.next_id(), offer, settings, around.now);
         let transfer = Transfer::accept(around.host);
         let mark = around.whole_pushes_since;
-        let connection = Connection { path, channel, transfer, listener: None, mark };
-        self.connections.add(connection, around.now);
-        if self.connections.accepted_count() <= MAX_ACCEPTED {
-            return;
+        let mut connection = Connection { path, channel, transfer, listener: None, mark };
+        if self.connections.accepted_count() < MAX_ACCEPTED || self.drop_unproven(around.now) {
+            self.connections.add(connection, around.now);
+        } else {
+            // The peer tries again with its next round.
+            connection.close(around.host, outlet);
         }
-        // An `Open` can be forged, so the oldest one that nobody has followed up makes room. That
-        // can be the new one. Its sender is told, and tries again with its next round.
+    }
+
+    /// An `Open` can be forged, so one that nobody has followed up in time makes room. Returns
+    /// whether there was one.
+    fn drop_unproven(&mut self, now: u64) -> bool {
         let unproven = self.connections.all().filter(|it| it.transfer.peer().is_none());
-        if let Some(oldest) = unproven.min_by_key(|it| it.channel.started_at())
-            && let Some(mut oldest) = self.connections.take(oldest.channel.id())
-        {
-            oldest.close(around.host, outlet);
+        let oldest = unproven.map(|it| (it.channel.started_at(), it.channel.id())).min();
+        match oldest {
+            Some((started_at, id)) if started_at + self.pace.retry_ms() <= now => {
+                self.connections.take(id).is_some()
+            }
+            _ => false,
         }
     }
 

@@ -177,6 +177,9 @@ fn a_gossiper_with_too_many_channels_tells_whom_it_refuses() {
         refusals += answers.iter().filter(|(_, bytes)| is_packet(CLOSE, bytes)).count();
     }
     assert_eq!(refusals, 300 - 256);
+    // Nobody has followed these up, so they make room.
+    share(net, 0, "more", &[7; 100_000]);
+    net.until(2_000, has_shared("more")).expect("the value");
 }
 
 #[test]
