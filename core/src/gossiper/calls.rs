@@ -14,7 +14,7 @@ use crate::gossiper::congestion::Congestion;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::short::ShortId;
+use crate::wire::short::{ShortId, keyed_hash};
 
 /// A call makes about this many attempts before its time is over. At 30 % loss, one such call in a
 /// million stays without an answer.
@@ -195,15 +195,20 @@ impl Calls {
         let trip_ms = self.congestion.trip_ms(call.callee.trip_ms);
         let slowest_ms = (call.callee.patience_ms() + trip_ms) / u64::from(MIN_ATTEMPTS);
         let ping_ms = (call.callee.patience_ms() / ATTEMPTS).max(1 + trip_ms.min(slowest_ms));
+        let wait_ms = if is_round || may_be_queued {
+            (retry_ms << (call.attempts - 1).min(16))
+                .min(ping_ms.max(4 * retry_ms))
+                .min(call.callee.patience_ms().max(1))
+        } else {
+            ping_ms
+        };
+        // Calls that start together must not stay in step. A full queue would drop the same ones.
+        let jitter_ms = keyed_hash(call.token, now, b"") % (wait_ms / 4 + 1);
+        let next_at = now + wait_ms - wait_ms / 8 + jitter_ms;
         call.due = match call.purpose {
             purpose if !purpose.is_repeated() => call.deadline.max(now + 1),
-            _ if is_round || may_be_queued => {
-                now + (retry_ms << (call.attempts - 1).min(16))
-                    .min(ping_ms.max(4 * retry_ms))
-                    .min(call.callee.patience_ms().max(1))
-            }
-            _ if now < call.deadline => call.deadline.min(now + ping_ms),
-            _ => now + ping_ms,
+            _ if now < call.deadline && !is_round && !may_be_queued => call.deadline.min(next_at),
+            _ => next_at,
         };
         let token = call.token.wrapping_add(now - call.started);
         if is_round {

@@ -40,6 +40,18 @@ fn sixty_devices_share_an_uplink() {
     assert!(delivery.ms <= 90_000 && delivery.flag_ms <= 3_000, "{delivery:?}");
 }
 
+/// A doubt and its refutation would change cards, which the server would push to all.
+#[test]
+fn the_start_of_many_transfers_brings_no_member_into_doubt() {
+    seeds(4, |seed| {
+        let site = &mut Site::new(seed, 60, Bottleneck { speed: 150_000, ..HOME_UPLINK });
+        let before = site.net.processes[0].host.member_change_count();
+        site.publish("value", 1, 200_000);
+        site.run(15_000);
+        assert_eq!(site.net.processes[0].host.member_change_count(), before);
+    });
+}
+
 #[test]
 fn a_series_of_short_transfers_does_not_flood_a_policer() {
     let site = &mut Site::new(1, 1, SLOW_POLICER);
