@@ -57,26 +57,37 @@ impl Push {
         let is_new = |item: &Item| Some(item.source.host) != receiver;
         let mut labels = Labels::default();
         from.own = from.own.max((end.own.0, 0));
-        // Writing advances `from`. If some changes do not fit, `from` does not reach `end`.
+        let mut has_more = false;
         out.delta(usize::MAX, 1, |out, _| {
             let for_own = free(out, &labels);
             let _ = put_own(out, &mut labels, view, &mut from.own, None, for_own, 0);
-            let free = free(out, &labels);
-            let len = out.len();
+            let first = from.outbox;
+            // Appends the wanted changes of the outbox. Returns whether they all fit.
+            let put = |out: &mut Vec<u8>, labels: &mut Labels, wants: &dyn Fn(&Item) -> bool| {
+                let mut position = first;
+                let progress = (&mut position, &mut SentCopies::default());
+                let free = free(out, labels);
+                let _ = put_outbox(out, labels, view, outbox, progress, free, |it| {
+                    is_new(it) && wants(it)
+                });
+                position == end.outbox
+            };
+            let own_len = out.len();
             let own_labels = labels.clone();
-            let mut first = from.outbox;
-            let progress = (&mut from.outbox, &mut SentCopies::default());
-            let _ = put_outbox(out, &mut labels, view, outbox, progress, free, is_new);
-            if from != end {
-                // The receivers start a round anyway, and have most of these shared keys already.
-                out.truncate(len);
-                labels = own_labels;
-                let is_map = |item: &Item| is_new(item) && view.copies.at(item.short).is_some();
-                let progress = (&mut first, &mut SentCopies::default());
-                let _ = put_outbox(out, &mut labels, view, outbox, progress, free, is_map);
+            has_more = !put(out, &mut labels, &|_| true) || from.own != end.own;
+            if !has_more {
+                return;
             }
+            out.truncate(own_len);
+            labels = own_labels;
+            // Most receivers start a round, which brings the shared keys. One in a transfer cannot.
+            let is_map = |item: &Item| view.copies.at(item.short).is_some();
+            if receiver.is_some() && !put(out, &mut labels, &|it| !is_map(it)) {
+                out.truncate(own_len);
+            }
+            put(out, &mut labels, &is_map);
         });
-        Push { has_changes: out.len() > start, has_more: from != end, out, labels }
+        Push { has_changes: out.len() > start, has_more, out, labels }
     }
 
     pub(super) const fn is_empty(&self) -> bool {

@@ -130,6 +130,20 @@ fn a_push_that_is_lost_just_before_a_transfer_is_repeated_too() {
     }
 }
 
+#[test]
+fn a_lost_flag_is_repeated_although_the_changes_of_other_members_fill_the_push() {
+    let net = &mut cluster(1, 2);
+    join_slowly(net);
+    share_much(net, 2_000);
+    net.run(5_000);
+    net.loss = Box::new(|_, to| f64::from(to == 2));
+    set(net, 1, "status", &[7; 2_000]);
+    share(net, 0, "flag", b"on");
+    net.run(200);
+    net.loss = Box::new(|_, _| 0.0);
+    net.until(3_000, has_shared("flag")).expect("the flag");
+}
+
 /// Each key has another place in the order of short ids.
 #[test]
 fn shared_keys_that_fit_into_no_push_pass_a_large_value() {
