@@ -788,8 +788,9 @@ impl Gossiper {
                 && let Some(push) = self.repeats.push(data, peer, &terms)
                 && push.len() <= self.outlet.spare_bytes()
                 && self.members.spend(peer, push.len(), self.now)
+                && self.calls.start(callee, Purpose::Push, self.rng.u64(..), self.now)
             {
-                self.call(callee, Purpose::Push);
+                self.repeats.on_call(data, peer);
             }
         }
     }

@@ -85,10 +85,8 @@ impl Caller<'_> {
             self.confirmations.prepare(member, host.view());
         }
         if attempt.purpose == Purpose::Push
-            && attempt.is_round
             && let Some(member) = attempt.callee.member
         {
-            self.repeats.on_sent(&host.data, member);
             return match self.repeats.push(&host.data, member, terms) {
                 Some(push) => push.finish(&mut host.data, terms),
                 None => compose::signal(&mut host.data, terms, attempt.section),

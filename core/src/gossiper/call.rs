@@ -50,7 +50,8 @@ pub(super) enum Purpose {
     Pull,
     /// A round that asks a member to [confirm](super::confirmation) that it holds the host's state.
     Confirm,
-    /// A [repeated](super::repeats) push, which takes the place of a Syn.
+    /// A [repeated](super::repeats) push, which takes the place of a Syn. Its silence proves
+    /// nothing, because a full link may drop only large datagrams.
     Push,
     /// A round that is not repeated.
     Once,
@@ -76,8 +77,8 @@ impl Purpose {
         match self {
             Purpose::Ping | Purpose::Witness | Purpose::Recall => 0,
             Purpose::Challenge | Purpose::Knock => 0,
-            Purpose::Once | Purpose::Check | Purpose::Round | Purpose::Push => 1,
-            Purpose::Confirm | Purpose::Pull | Purpose::Seed => u32::MAX,
+            Purpose::Once | Purpose::Check | Purpose::Round => 1,
+            Purpose::Confirm | Purpose::Pull | Purpose::Push | Purpose::Seed => u32::MAX,
         }
     }
 

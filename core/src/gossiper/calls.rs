@@ -92,7 +92,9 @@ impl Calls {
         let is_same =
             |it: &Call| it.purpose == purpose && (it.callee.address == *address || is_single);
         // Start no round or ping to a peer whose answer is late: it could worsen a congestion.
-        let is_late = |it: &Call| it.callee.address == *address && it.attempts > 2;
+        let is_late = |it: &Call| {
+            it.callee.address == *address && it.attempts > 2 && it.purpose != Purpose::Push
+        };
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping | Purpose::Witness);
         // A round would fetch the same updates as a pull from that peer.
         if can_wait && self.open.to(member).any(is_late)
@@ -195,7 +197,9 @@ impl Calls {
         let trip_ms = self.congestion.trip_ms(call.callee.trip_ms);
         let slowest_ms = (call.callee.patience_ms() + trip_ms) / u64::from(MIN_ATTEMPTS);
         let ping_ms = (call.callee.patience_ms() / ATTEMPTS).max(1 + trip_ms.min(slowest_ms));
-        let wait_ms = if is_round || may_be_queued {
+        let wait_ms = if call.purpose == Purpose::Push {
+            retry_ms.max(ping_ms).min(self.pace.interval_ms)
+        } else if is_round || may_be_queued {
             (retry_ms << (call.attempts - 1).min(16))
                 .min(ping_ms.max(4 * retry_ms))
                 .min(call.callee.patience_ms().max(1))
@@ -272,13 +276,11 @@ impl Calls {
             call.callee.trip_ms = trip_ms;
         }
         let is_lost = message.kind == Kind::Ack && token != Some(call.round_token);
-        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round | Purpose::Push) {
+        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
             call.lost_rounds += 1;
             if !call.loses_all_rounds() {
                 self.restart(&call, now);
             }
-            // Only a ping was answered.
-            call.purpose = Purpose::Ping;
         }
         Some(call)
     }

@@ -95,7 +95,9 @@ impl Detector {
 
     /// Records that a call has had no answer.
     pub(super) fn on_silence(&mut self, call: Call) {
-        if call.purpose != Purpose::Challenge && call.callee.member.is_some() {
+        if !matches!(call.purpose, Purpose::Challenge | Purpose::Push)
+            && call.callee.member.is_some()
+        {
             self.silent.push(call);
         }
     }

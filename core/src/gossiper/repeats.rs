@@ -67,13 +67,14 @@ impl Repeats {
         Some(push)
     }
 
-    pub(super) fn on_sent(&mut self, data: &Data, peer: ShortId) {
+    /// Records the start of a call with a push.
+    pub(super) fn on_call(&mut self, data: &Data, peer: ShortId) {
         if let Some(progress) = self.peers.get_mut(&peer) {
             progress.sent = Mark::of(data);
         }
     }
 
-    /// Records that `peer` has answered the last push.
+    /// Records that `peer` has answered that call.
     pub(super) fn on_answer(&mut self, peer: ShortId) {
         if let Some(progress) = self.peers.get_mut(&peer) {
             progress.acked = progress.sent;
