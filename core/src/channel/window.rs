@@ -9,9 +9,9 @@
 //! | The start | doubles the window in a round trip | is ignored | shrinks it |
 //! | Later | adds a segment in a round trip | shrinks it, down to a *floor* | shrinks it |
 //!
-//! The start ends at an overload, at a queue, or at the largest window. The floor is a small part
-//! of the window at that time, or at a later overload. So random loss slows a transfer by a bounded
-//! factor, and most of a full link is left to others.
+//! The start ends at an overload, at a loss in a long queue, or at the largest window. The floor is
+//! a small part of the window at that time, or at a later overload. So random loss slows a transfer
+//! by a bounded factor, and most of a full link is left to others.
 
 /// The window of a gossiper's only channel at its start.
 pub(super) const FIRST: u64 = 4;
@@ -32,7 +32,8 @@ const MAX_QUEUE_MS: u64 = 1000;
 /// A long queue leaves all channels together this many segments. With fewer, the link would idle.
 const MIN_TOTAL: f64 = 2.0;
 
-/// This wait ends the start. A slow link would otherwise be overloaded for seconds.
+/// Beyond this wait, a start grows slowly and heeds losses. A slow link would otherwise be
+/// overloaded for seconds.
 const START_QUEUE_MS: u64 = 250;
 
 /// Losses are an overload once they exceed the arrivals by this many. At a random loss of 30 %,
@@ -104,6 +105,8 @@ pub(crate) struct CongestionWindow {
     is_starting: bool,
     /// The shortest round trip so far.
     base_ms: u64,
+    /// Whether the last round trip has waited for more than [`START_QUEUE_MS`].
+    has_queue: bool,
     /// By how many the recent losses exceed the arrivals between them.
     excess_losses: u64,
     losses_since_start: u64,
@@ -121,6 +124,7 @@ impl CongestionWindow {
             max: max as f64,
             is_starting: true,
             base_ms: u64::MAX,
+            has_queue: false,
             excess_losses: 0,
             losses_since_start: 0,
             last_sent: 0,
@@ -161,11 +165,13 @@ impl CongestionWindow {
             return;
         }
         // TCP adds 1 / window for each arrival. Here all channels divide that among themselves.
-        let total = uplink.senders() * self.size;
-        let step = if self.is_starting { 1.0 } else { 1.0 / total.max(SMALL) / uplink.senders() };
+        // Those with small windows count for less, so that slow peers do not hold back a fast one.
+        let parts = uplink.senders().min(1.0 + uplink.other_windows as f64 / self.size);
+        let is_doubling = self.is_starting && !self.has_queue;
+        let step = if is_doubling { 1.0 } else { 1.0 / (parts * self.size).max(SMALL) / parts };
         self.size = (self.size + step * count as f64).min(self.max);
         if self.is_starting && self.size == self.max {
-            self.end_start(uplink);
+            self.end_start();
         }
     }
 
@@ -179,8 +185,8 @@ impl CongestionWindow {
         if index <= self.shrunk_until {
             return;
         }
-        if is_overloaded || self.is_starting && uplink.caution > 0 {
-            self.on_overload(self.size / 2.0, uplink);
+        if is_overloaded || self.is_starting && (self.has_queue || uplink.caution > 0) {
+            self.on_overload(self.size / 2.0);
         } else if !self.is_starting {
             self.shrink_to((AFTER_LOSS * self.size).max(self.floor as f64));
             self.losses_since_start += 1;
@@ -192,16 +198,14 @@ impl CongestionWindow {
     pub(super) fn on_trip(&mut self, index: u64, ms: u64, uplink: &Uplink) {
         self.base_ms = self.base_ms.min(ms);
         let queue_ms = ms - self.base_ms;
-        if self.is_starting && queue_ms > START_QUEUE_MS {
-            self.end_start(uplink);
-        }
+        self.has_queue = queue_ms > START_QUEUE_MS;
         if queue_ms <= MAX_QUEUE_MS || index <= self.shrunk_until {
             return;
         }
         let min = MIN_TOTAL / uplink.senders();
         if self.size > 1.5 * min {
             let half_full = self.size * (self.base_ms + MAX_QUEUE_MS / 2) as f64 / ms as f64;
-            self.on_overload(half_full.max(min), uplink);
+            self.on_overload(half_full.max(min));
         } else {
             // So few segments cause no queue. Another program does, or the route has become longer.
             self.base_ms = ms;
@@ -209,15 +213,13 @@ impl CongestionWindow {
         }
     }
 
-    fn on_overload(&mut self, size: f64, uplink: &Uplink) {
+    fn on_overload(&mut self, size: f64) {
         self.shrink_to(size);
-        self.end_start(uplink);
+        self.end_start();
     }
 
-    fn end_start(&mut self, uplink: &Uplink) {
-        // One channel can have had most of the link for a moment. The floors of all must fit.
-        let mean = (uplink.other_windows + self.size()) / (uplink.other_senders + 1);
-        self.floor = mean.min(self.size()) / FLOOR_PARTS;
+    fn end_start(&mut self) {
+        self.floor = self.size() / FLOOR_PARTS;
         self.is_starting = false;
         self.losses_since_start = 0;
     }

@@ -116,6 +116,11 @@ fn slow_members_do_not_slow_the_channel_of_a_fast_one() {
         }
         site.publish("file", 5, 1_000_000);
         let start_ms = site.net.now_ms;
+        // A short outage ends the start of the fast channel.
+        site.run(400);
+        site.net.loss = Box::new(|_, to| f64::from(to == 1));
+        site.run(200);
+        site.net.loss = Box::new(|_, _| 0.0);
         while site.net.processes[1].host.view().shared_entries().len() < 5 {
             site.run(50);
         }
