@@ -790,7 +790,7 @@ impl Gossiper {
                 && self.members.spend(peer, push.len(), self.now)
                 && self.calls.start(callee, Purpose::Push, self.rng.u64(..), self.now)
             {
-                self.repeats.on_call(data, peer);
+                self.repeats.on_call(peer, &push);
             }
         }
     }

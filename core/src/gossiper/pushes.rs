@@ -116,7 +116,7 @@ impl Pushes {
             .next()
             .filter(|first| from.own == end.own && senders().all(|it| it == *first));
 
-        let mut push = Push::new(data, from, None, &terms);
+        let mut push = Push::new(data, from, &terms);
         if push.has_more {
             self.whole_since = end;
         }

@@ -59,18 +59,18 @@ impl Repeats {
     /// Returns a push with the changes that `peer` has not acknowledged, if there are any.
     pub(super) fn push(&mut self, data: &Data, peer: ShortId, terms: &Terms) -> Option<Push> {
         let progress = self.peers.get_mut(&peer)?;
-        let push = Push::new(data, progress.acked, Some(peer), terms);
+        let push = Push::repeated(data, progress.acked, peer, terms);
         if push.is_empty() {
-            progress.acked = Mark::of(data);
+            progress.acked = push.reached;
             return None;
         }
         Some(push)
     }
 
     /// Records the start of a call with a push.
-    pub(super) fn on_call(&mut self, data: &Data, peer: ShortId) {
+    pub(super) fn on_call(&mut self, peer: ShortId, push: &Push) {
         if let Some(progress) = self.peers.get_mut(&peer) {
-            progress.sent = Mark::of(data);
+            progress.sent = push.reached;
         }
     }
 

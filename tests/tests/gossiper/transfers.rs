@@ -144,6 +144,20 @@ fn a_lost_flag_is_repeated_although_the_changes_of_other_members_fill_the_push()
     net.until(3_000, has_shared("flag")).expect("the flag");
 }
 
+#[test]
+fn lost_keys_are_repeated_beside_a_larger_one_and_in_several_pushes() {
+    let net = &mut cluster(1, 1);
+    join_slowly(net);
+    share_much(net, 2_000);
+    net.run(5_000);
+    net.loss = Box::new(|_, _| 1.0);
+    let keys = Vec::from_iter((0..4).map(|number| format!("news{number}")));
+    share(net, 0, "larger", &[7; 2_000]);
+    keys.iter().for_each(|key| share(net, 0, key, &[7; 400]));
+    net.loss = Box::new(|_, _| 0.0);
+    net.until(6_000, |it| keys.iter().all(|key| has_shared(key)(it))).expect("the keys");
+}
+
 /// Each key has another place in the order of short ids.
 #[test]
 fn shared_keys_that_fit_into_no_push_pass_a_large_value() {
