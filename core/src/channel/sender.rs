@@ -146,13 +146,13 @@ impl SegmentSender {
         self.under_way.retain(|it| !ack.covers(it.number));
         self.first_missing = ack.next.clamp(self.first_missing, self.next_number);
         let count = before - self.under_way.len() as u64;
-        self.window.on_arrived(count, before, uplink);
         if ack.serial > self.arrived_serial {
             self.arrived_serial = ack.serial;
             self.active_at = now;
             self.probes = 0;
             self.measure(uplink, now);
         }
+        self.window.on_arrived(count, before, uplink);
         count > 0
     }
 

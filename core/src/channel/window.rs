@@ -16,6 +16,9 @@
 /// The window of a gossiper's only channel at its start.
 pub(super) const FIRST: u64 = 4;
 
+/// The first windows of many channels have this size together, but each has at least one segment.
+const FIRST_TOTAL: f64 = 24.0;
+
 /// A loss shrinks the window to this part, as in CUBIC (RFC 9438).
 const AFTER_LOSS: f64 = 0.7;
 
@@ -151,7 +154,7 @@ impl CongestionWindow {
     /// Records a transmission, and returns its index.
     pub(super) fn on_sent(&mut self, uplink: &Uplink) -> u64 {
         if self.last_sent == 0 {
-            self.size = (self.size / uplink.senders()).max(1.0);
+            self.size = (FIRST_TOTAL / uplink.senders()).clamp(1.0, self.size);
         }
         self.last_sent += 1;
         self.last_sent
