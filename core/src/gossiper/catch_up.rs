@@ -205,8 +205,10 @@ impl Channels {
 
     /// Records that a peer has answered a call. Drops the channels to an earlier process of it.
     pub(super) fn on_answer(&mut self, peer: Sender<'_>, trip_ms: u64, now: u64) {
-        for mut connection in self.take_all_with(peer.short) {
-            if connection.listener.is_none_or(|nonce| nonce == peer.nonce) {
+        for id in self.ids_with(peer.short) {
+            if let Some(mut connection) = self.connections.take(id)
+                && connection.listener.is_none_or(|nonce| nonce == peer.nonce)
+            {
                 connection.channel.on_other_trip(trip_ms, now);
                 self.connections.put(connection);
             }
@@ -215,15 +217,15 @@ impl Channels {
 
     /// Sends the further packets for a member to the new address at which it has answered.
     pub(super) fn redirect(&mut self, member: ShortId, address: &[u8]) {
-        for mut connection in self.take_all_with(member) {
+        for id in self.ids_with(member) {
+            let Some(mut connection) = self.connections.take(id) else { continue };
             connection.path.address = address.into();
             self.connections.put(connection);
         }
     }
 
-    fn take_all_with(&mut self, peer: ShortId) -> Vec<Box<Connection>> {
-        let ids = Vec::from_iter(self.connections.with(peer).map(|it| it.channel.id()));
-        ids.into_iter().filter_map(|id| self.connections.take(id)).collect()
+    fn ids_with(&self, peer: ShortId) -> Vec<u64> {
+        self.connections.with(peer).map(|it| it.channel.id()).collect()
     }
 
     /// Closes the newest pull if the one before it is at least half as fast. That one has only been
