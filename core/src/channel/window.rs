@@ -51,7 +51,7 @@ const MAX_SHARED_EXCESS_LOSSES: u64 = 32;
 const CAUTIOUS_ARRIVALS: u64 = 1000;
 
 /// After this many losses, a window starts again. A short outage may have left it a low floor.
-const LOSSES_PER_START: u64 = 64;
+const LOSSES_PER_START: u64 = 48;
 
 /// What the channels of one gossiper share.
 #[derive(Debug, Default)]
@@ -174,7 +174,7 @@ impl CongestionWindow {
         let step = if is_doubling { 1.0 } else { 1.0 / (parts * self.size).max(SMALL) / parts };
         self.size = (self.size + step * count as f64).min(self.max);
         if self.is_starting && self.size == self.max {
-            self.end_start();
+            self.end_start(uplink);
         }
     }
 
@@ -189,7 +189,7 @@ impl CongestionWindow {
             return;
         }
         if is_overloaded || self.is_starting && (self.has_queue || uplink.caution > 0) {
-            self.on_overload(self.size / 2.0);
+            self.on_overload(self.size / 2.0, uplink);
         } else if !self.is_starting {
             self.shrink_to((AFTER_LOSS * self.size).max(self.floor as f64));
             self.losses_since_start += 1;
@@ -208,7 +208,7 @@ impl CongestionWindow {
         let min = MIN_TOTAL / uplink.senders();
         if self.size > 1.5 * min {
             let half_full = self.size * (self.base_ms + MAX_QUEUE_MS / 2) as f64 / ms as f64;
-            self.on_overload(half_full.max(min));
+            self.on_overload(half_full.max(min), uplink);
         } else {
             // So few segments cause no queue. Another program does, or the route has become longer.
             self.base_ms = ms;
@@ -216,13 +216,15 @@ impl CongestionWindow {
         }
     }
 
-    fn on_overload(&mut self, size: f64) {
+    fn on_overload(&mut self, size: f64, uplink: &Uplink) {
         self.shrink_to(size);
-        self.end_start();
+        self.end_start(uplink);
     }
 
-    fn end_start(&mut self) {
-        self.floor = self.size() / FLOOR_PARTS;
+    fn end_start(&mut self, uplink: &Uplink) {
+        // One channel can have had most of the link for a moment. The floors of all must fit.
+        let mean = (uplink.other_windows + self.size()) / (uplink.other_senders + 1);
+        self.floor = mean.min(self.size()) / FLOOR_PARTS;
         self.is_starting = false;
         self.losses_since_start = 0;
     }
