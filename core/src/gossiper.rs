@@ -729,7 +729,7 @@ impl Gossiper {
             return;
         }
         self.ask(ticket, FAREWELLS, |_| true);
-        // A pull would keep the queue full in which the answers wait.
+        // A pull would fill this host's link, and so delay the answers.
         for member in self.confirmations.asked() {
             self.catch_up.close_pull(host, &mut self.outlet, member);
         }

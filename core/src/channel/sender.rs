@@ -19,7 +19,7 @@ const MAX_TIMED: usize = 4 * MAX_SEGMENTS as usize;
 struct Transmission {
     serial: u64,
     at: u64,
-    /// Counts the transmissions of segments, and not the probes.
+    /// Its number among the transmissions of segments, or 0 for a probe.
     index: u64,
     /// Whether it has a whole segment. On a slow link, a shorter packet has a shorter round trip.
     is_full: bool,

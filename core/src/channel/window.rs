@@ -22,11 +22,11 @@ const FIRST_TOTAL: f64 = 24.0;
 /// A loss shrinks the window to this part, as in CUBIC (RFC 9438).
 const AFTER_LOSS: f64 = 0.7;
 
-/// An arrival adds no more to a smaller window than to this one. A window of two segments would
-/// otherwise grow so fast that its link drops half of them.
+/// A window below this size grows by the same step as one of this size. A window of two segments
+/// would otherwise grow so fast that its link drops half of them.
 const SMALL: f64 = 16.0;
 
-/// The floor is one of this many parts of the window.
+/// The window is divided by this number to get its floor.
 const FLOOR_PARTS: u64 = 3;
 
 /// A longer wait in a queue is an overload, because it makes pings late.
@@ -43,7 +43,8 @@ const START_QUEUE_MS: u64 = 250;
 /// that happens about once in 100,000 segments.
 const MAX_EXCESS_LOSSES: u64 = 12;
 
-/// The same for all channels together. These count a loss late, and so often many in a row.
+/// The same limit for all channels together. It is higher, because this count sees losses in
+/// bursts, and not in the order of sending.
 const MAX_SHARED_EXCESS_LOSSES: u64 = 32;
 
 /// After all channels have overloaded their uplink, no start ignores a loss for this many arrivals.
@@ -53,15 +54,16 @@ const CAUTIOUS_ARRIVALS: u64 = 1000;
 /// After this many losses, a window starts again. A short outage may have left it a low floor.
 const LOSSES_PER_START: u64 = 48;
 
-/// What the channels of one gossiper share.
+/// The load that all channels of one gossiper put on its outgoing link.
 #[derive(Debug, Default)]
 pub(crate) struct Uplink {
     /// The number of the other channels that are sending, and the sum of their windows.
     other_senders: u64,
     other_windows: u64,
-    /// Each of many channels has too few segments to notice an overload soon by itself.
+    /// By how many the recent losses of all channels exceed their arrivals. One of many channels
+    /// sends too few segments to notice an overload soon by itself.
     excess_losses: u64,
-    /// What is left of [`CAUTIOUS_ARRIVALS`].
+    /// The number of further arrivals for which no start ignores a loss.
     caution: u64,
 }
 
@@ -98,10 +100,10 @@ impl Uplink {
     }
 }
 
-/// An *index* counts the transmissions of segments, from 1 on.
+/// The window of one channel. An *index* counts its transmissions of segments, from 1 on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CongestionWindow {
-    /// A part of a segment stretches the gap between two segments.
+    /// The size in segments. A size below 1 stretches the gap between two segments.
     size: f64,
     floor: u64,
     max: f64,

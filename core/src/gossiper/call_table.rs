@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use crate::gossiper::call::{Call, Purpose};
 use crate::wire::short::ShortId;
 
-/// Each index pairs its key with the token of a call.
+/// The calls by their tokens. Each index pairs its key with such a token.
 #[derive(Debug, Default)]
 pub(super) struct CallTable {
     all: BTreeMap<u64, Call>,

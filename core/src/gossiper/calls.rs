@@ -57,7 +57,7 @@ pub(super) struct Calls {
     pace: Pace,
     open: CallTable,
     /// The calls whose time is over. On a congested link, their answers can still arrive.
-    /// Each is due when it is forgotten.
+    /// Here `due` is the time at which a call is forgotten.
     over: CallTable,
     congestion: Congestion,
 }

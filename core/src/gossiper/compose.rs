@@ -130,7 +130,8 @@ impl Push {
         })
     }
 
-    /// `fill` returns whether a round is needed, and its position in the outbox.
+    /// Builds a push whose delta `fill` writes. `fill` returns whether a round is needed, and the
+    /// position that it has reached in the outbox.
     fn write(
         data: &Data,
         from: Mark,

@@ -47,7 +47,7 @@ pub(super) struct Connection {
     pub(super) transfer: Transfer,
     /// The nonce of the process to which this host has opened the channel.
     pub(super) listener: Option<u64>,
-    /// The transfer may not bring the peer the changes of this host after this mark.
+    /// The point in this host's changes from which its pushes to the peer are repeated.
     pub(super) mark: Mark,
 }
 
@@ -86,21 +86,21 @@ impl Connection {
     }
 }
 
-/// Each index pairs its key with the id of a channel.
+/// The connections by the ids of their channels. Each index pairs its key with such an id.
 #[derive(Debug, Default)]
 pub(super) struct Connections {
     all: BTreeMap<u64, Box<Connection>>,
-    /// Those that this host has opened, by their starts.
+    /// The connections that this host has opened, by their start times.
     opened: BTreeSet<(u64, u64)>,
     by_peer: BTreeSet<(ShortId, u64)>,
     by_signal_due: BTreeSet<(u64, u64)>,
     by_data_due: BTreeSet<(u64, u64)>,
-    /// Those whose data is due, and waits for the outlet.
+    /// The connections that have data to send now, and wait for room in the outlet.
     ready: BTreeSet<(Priority, u64)>,
     /// The windows of ended channels, each with the time at which it is outdated. Each start
     /// overloads a slow link, so a series of short transfers goes on with one window (RFC 9040).
     windows: BTreeMap<Path, (CongestionWindow, u64)>,
-    /// Its senders include neither the ready connections, nor one that is taken out.
+    /// The load of the sending connections, except for the ready ones and one that is taken out.
     pub(super) uplink: Uplink,
 }
 

@@ -120,7 +120,7 @@ impl Detector {
         silent.retain(|call| is_needed(members, call));
         silent.iter().for_each(|call| forget_answers(members, call));
         let mut lost = members.connect().lost;
-        // The silence of these is judged by itself.
+        // A member with a silent call is judged by that call, and not by its lost chain.
         for member in silent.iter().filter_map(|call| call.callee.member) {
             lost.remove(&member);
         }
