@@ -23,6 +23,7 @@ DAY = 86_400
 
 def test_totals_convert_their_arguments_and_list_their_names() -> None:
     host = plasmid.Host("a", encoding="json")
+    host.tick(2_000_000_000_000)
     assert host.totals("hits/").add("alice", 5, ttl_ms=60_000) == 5
     hits = host.totals(b"hits/")
     assert (hits.add(17, 1, 1000), hits.get(17), hits.ttl_ms(17)) == (1, 1, 1000)
