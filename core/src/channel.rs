@@ -294,7 +294,9 @@ impl Channel {
     /// How long the channel needs to bring a packet: the longest of a round trip, the mean time
     /// between two segments, and the time since the last one.
     pub(crate) fn delay_ms(&self, now: u64) -> u64 {
-        self.sender.trip().mean_ms().max(self.gap_ms(now)).max(self.silence_ms(now))
+        // An end that mostly receives has few samples, so one pause raises its mean for long.
+        let trip_ms = self.sender.trip().mean_ms().min(self.sender.trip().latest_ms());
+        trip_ms.max(self.gap_ms(now)).max(self.silence_ms(now))
     }
 
     /// The time since the last progress.

@@ -237,7 +237,7 @@ fn a_newcomer_loads_the_state_about_once(runs: u64) {
 #[test]
 #[ignore = "a slow simulation"]
 fn a_newcomer_loads_the_state_once_although_its_source_pauses() {
-    seeds(4, |seed| {
+    seeds(12, |seed| {
         let net = &mut servers(seed, 0);
         (0..2_000).for_each(|key| share(net, 0, &format!("k{key}"), &[7; 1_000]));
         net.run(10_000);
