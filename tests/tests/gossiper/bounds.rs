@@ -105,8 +105,8 @@ fn a_transfer_takes_about_as_long_as_its_link_needs(runs: u64) {
         let trip_ms = (20 + 2 * line.delay_ms) as f64;
         let lost_push_ms = if line.loss > 0.0 { 1_000.0 } else { 0.0 };
         let waits_ms = lost_push_ms + 25.0 * trip_ms + line.loss * (60_000.0 + 600.0 * trip_ms);
-        // A slow link has few packets under way, so it also stands idle after a loss.
-        let max_ms = (1.6 + 2.0 * line.loss) * link_ms + waits_ms;
+        // A loss shrinks the window. On a slow link that is small already, so the link then idles.
+        let max_ms = (1.6 + 6.0 * line.loss) * link_ms + waits_ms;
         assert!(ms as f64 <= max_ms, "{ms} ms on {line:?}");
         // Meanwhile, the two members ping each other.
         assert!(
