@@ -433,10 +433,10 @@ impl CopiesMut<'_> {
     #[inline]
     pub(crate) fn report_expired(&mut self) {
         if self.next_deadline < u64::MAX
-            && let Some(now_ms) = self.env().running_ms()
-            && self.next_deadline <= now_ms
+            && let Some(clock) = self.env().current_clock()
+            && self.next_deadline <= clock.now_ms
         {
-            self.report_expired_at(now_ms);
+            self.report_expired_at(clock.now_ms);
         }
     }
 

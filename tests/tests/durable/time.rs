@@ -5,7 +5,8 @@ use std::time::Duration;
 use plasmid::{Config, Host};
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_tests::disk::{Faults, SimDisk};
-use plasmid_tests::kit::process;
+use plasmid_tests::kit::{self, process};
+use plasmid_tests::reader::Reader;
 
 use crate::durable::common::{kill, open};
 
@@ -131,4 +132,27 @@ fn the_clock_can_be_stored_before_the_first_tick() {
     assert!(has(&host, "lease"));
     tick(&host, HOUR);
     assert!(!has(&host, "lease"));
+}
+
+#[test]
+fn the_feed_of_a_restarted_host_omits_the_expired_values_of_others_before_its_first_tick() {
+    let recovery = |nonce| {
+        Recovery::new(b"a", process(1, nonce), Config::default(), Durability::Relaxed)
+            .expect("a valid id")
+    };
+    let mut owner = kit::host("b");
+    owner.tick(START);
+    owner.set_expiring(b"lease", b"mine", HOUR).expect("within the limits");
+    let mut host = recovery(1).finish().expect("an empty store");
+    host.tick(START);
+    kit::pull(&mut host, &mut owner, 1200);
+    host.tick(START + HOUR);
+
+    let mut next = recovery(2);
+    for records in Checkpoint::new(&mut host).records() {
+        next.read(&records).expect("valid records");
+    }
+    let mut host = next.finish().expect("valid records");
+    assert!(host.participant(b"b").is_some_and(|copy| copy.is_empty()));
+    Reader::default().catch_up(&mut host, 100);
 }
