@@ -133,9 +133,13 @@ impl Connection {
                 trust.check(&(&*socket).into()).map_err(Fault::Distrusted)?;
             }
             let received = host.change(|host| {
-                stream.receive_with(&buffer[..len], |bytes, terms| {
-                    respond(host, bytes, terms, started_ms, &mut round)
-                })
+                let mut bytes = &buffer[..len];
+                while let Some((message, terms)) = stream.end().next_message(&mut bytes)? {
+                    stream
+                        .end()
+                        .on_answer(respond(host, &message, terms, started_ms, &mut round)?)?;
+                }
+                Ok::<_, core::Error>(())
             });
             received?.map_err(plasmid::Error::from)?;
         }

@@ -8,6 +8,7 @@ use core::mem::discriminant;
 
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
+use crate::wire::flow::FlowReport;
 use crate::wire::message::Message;
 use crate::wire::notice::Notice;
 use crate::wire::push::Push;
@@ -57,6 +58,7 @@ pub(crate) struct ReceivedPush {
     pub(crate) section: Push,
     pub(crate) controls: Vec<Control>,
     pub(crate) lag_ms: Option<u64>,
+    pub(crate) flow: Option<FlowReport>,
 }
 
 impl ReceivedPush {
@@ -69,7 +71,8 @@ impl ReceivedPush {
             Extensions::doubts(message).map(Control::Suspicions),
         ];
         let controls = all.into_iter().flatten().collect();
-        ReceivedPush { section, controls, lag_ms: Extensions::lag_ms(message) }
+        let flow = Extensions::flow(message);
+        ReceivedPush { section, controls, lag_ms: Extensions::lag_ms(message), flow }
     }
 
     /// Whether the push has a question, and the two hosts had the same state.

@@ -284,18 +284,6 @@ impl fmt::Display for Error {
 
 impl core::error::Error for Error {}
 
-/// The error type of a host that wraps the core's, and has errors of its own.
-pub trait HostError: From<Error> {
-    /// Returns `None` for an error of the wrapper itself. That must then refuse all later calls.
-    fn of_protocol(&self) -> Option<Error>;
-}
-
-impl HostError for Error {
-    fn of_protocol(&self) -> Option<Error> {
-        Some(*self)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use alloc::string::ToString;

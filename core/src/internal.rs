@@ -41,12 +41,13 @@ use crate::wire::short::ShortId;
 
 pub use crate::control::Control;
 pub use crate::data::outbox::Source;
-pub use crate::error::HostError;
 pub use crate::gossiper::confirmation::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::host::steps::{Applied, Opening};
 pub use crate::round::lack::{Lack, Lacks};
 pub use crate::round::terms::{StreamTerms, Terms};
+pub use crate::stream::cursor::Mark;
+pub use crate::stream::endpoint::{Endpoint, RoundEnd};
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::{Backlog, Pusher};
 pub use crate::text::{NotText, decode_text, decode_text_lossy};
@@ -54,6 +55,7 @@ pub use crate::totals::Room;
 use crate::totals::Totals;
 pub use crate::warnings::throttle::Throttle;
 pub use crate::warnings::warning::Warning;
+pub use crate::wire::flow::FlowReport;
 pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::push::Weight;
 pub use crate::wire::receipt::{Objection, Question, Receipt};
@@ -62,6 +64,12 @@ pub use crate::wire::scope::Scope;
 #[doc(hidden)]
 impl Host {
     // The life of a node.
+
+    /// Lets the host record all changes for pushes from now on, although it has no stream yet.
+    pub fn record_changes(&mut self) {
+        self.relay_all_but(BTreeSet::new());
+        self.data.sinks.outbox.is_used = true;
+    }
 
     /// Whether `now` is so long before this host's start that, with this clock, the host would
     /// refuse its peers for having started too far in the future.
@@ -453,106 +461,27 @@ impl Participant<'_> {
 
 #[doc(hidden)]
 impl Stream {
-    /// Like `receive`, but calls `respond` to handle each message, for a host that threads share.
-    pub fn receive_with<E: HostError>(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
-    ) -> Result<(), E> {
-        self.end.receive(bytes, respond)
+    /// The state machine, for a caller that has its own way to the host.
+    pub fn into_end(self) -> Endpoint {
+        self.end
     }
 
-    /// Like [`transmit`](Stream::transmit), but calls `begin` to build a round's first message. Use
-    /// this if threads share the host.
-    ///
-    /// # Errors
-    ///
-    /// The error of `begin`. The next call tries again.
-    pub fn transmit_with<E>(
-        &mut self,
-        max: usize,
-        begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
-    ) -> Result<Vec<u8>, E> {
-        self.next_bytes(max, begin)
-    }
-
-    /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must
-    /// [accept](crate::Config::accept_unsealed) the answers.
-    pub const fn unseal(&mut self) {
-        self.end.session.is_unsealed = true;
-    }
-
-    /// Whether [`unseal`](Stream::unseal) was called.
-    pub const fn is_unsealed(&self) -> bool {
-        self.end.session.is_unsealed
-    }
-
-    /// Like `gossip`, for a stream with pushes.
-    pub const fn request_round(&mut self, weight: Weight) {
-        self.requested = Some(weight);
-    }
-
-    /// The number of rounds that were cut short.
-    pub const fn cut_rounds(&self) -> u64 {
-        self.end.cut_rounds
-    }
-
-    /// Whether only a part of a message has arrived.
-    pub const fn is_within_message(&self) -> bool {
-        self.end.is_within_message()
-    }
-
-    /// Like `push`, but pushes the changes whose source `wants` accepts. If a full round of gossip
-    /// is needed, this only records that in the [`Pusher`].
-    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
-        self.end.push(&mut host.data, wants);
-    }
-
-    /// The state of the pushes, if they are enabled.
-    pub fn pusher(&mut self) -> Option<&mut Pusher> {
-        self.end.pusher.as_mut()
-    }
-
-    /// Like `pusher`, for reading.
-    pub const fn pusher_ref(&self) -> Option<&Pusher> {
-        self.end.pusher.as_ref()
+    /// Like `into_end`, but only borrows it.
+    pub const fn end(&mut self) -> &mut Endpoint {
+        &mut self.end
     }
 }
 
 #[doc(hidden)]
 impl Exchange {
-    /// Like `receive`, but calls `respond` to handle each message, for a host that threads share.
-    pub fn receive_with<E: HostError>(
-        &mut self,
-        bytes: &[u8],
-        respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, E>,
-    ) -> Result<(), E> {
-        self.end.receive(bytes, respond)
+    /// The state machine, for a caller that has its own way to the host.
+    pub fn into_end(self) -> Endpoint {
+        self.end
     }
 
-    /// The number of rounds that were cut short.
-    pub const fn cut_rounds(&self) -> u64 {
-        self.end.cut_rounds
-    }
-
-    /// Whether only a part of a message has arrived.
-    pub const fn is_within_message(&self) -> bool {
-        self.end.is_within_message()
-    }
-
-    /// Like `push`, but pushes the changes whose source `wants` accepts.
-    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
-        self.end.push(&mut host.data, wants);
-    }
-
-    /// The state of the pushes, if they are enabled.
-    pub fn pusher(&mut self) -> Option<&mut Pusher> {
-        self.end.pusher.as_mut()
-    }
-
-    /// Like `pusher`, for reading.
-    pub const fn pusher_ref(&self) -> Option<&Pusher> {
-        self.end.pusher.as_ref()
+    /// Like `into_end`, but only borrows it.
+    pub const fn end(&mut self) -> &mut Endpoint {
+        &mut self.end
     }
 }
 
@@ -617,9 +546,14 @@ impl Answer {
         self.cx.has_skipped_peer
     }
 
-    /// Whether the answer contains updates.
-    pub const fn has_updates(&self) -> bool {
-        self.cx.sent.is_some()
+    /// Whether this answer declines the rest of the peer's updates in this round.
+    pub const fn declines(&self) -> bool {
+        self.cx.declines
+    }
+
+    /// Whether the received message has declined the rest of this host's updates.
+    pub const fn is_declined(&self) -> bool {
+        self.is_declined
     }
 
     /// The length of the answer before it is compressed. All limits of its size apply to that.
@@ -698,6 +632,13 @@ impl Pusher {
     /// Whether some changes of the host have been neither pushed nor skipped.
     pub fn has_changes(&self, host: &Host) -> bool {
         self.cursor.is_behind(&host.data)
+    }
+
+    /// Starts the pushes before any round is complete. They carry the changes since the start of
+    /// the last round, or else `all` that the host has recorded. Returns `false` if they have
+    /// started before.
+    pub fn start(&mut self, host: &Host, all: bool) -> bool {
+        self.cursor.start(&host.data, all)
     }
 
     /// Passes over all changes so far, except those of the host's own map.

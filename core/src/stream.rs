@@ -17,19 +17,16 @@
 
 pub(crate) mod changes;
 pub(crate) mod cursor;
-mod endpoint;
+pub(crate) mod endpoint;
 pub(crate) mod fanout;
 pub(crate) mod frame;
 pub(crate) mod pusher;
 
 use alloc::vec::Vec;
-use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
-use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
 use crate::wire::push::Weight;
 
@@ -68,8 +65,7 @@ impl Host {
     /// # }
     /// ```
     pub fn create_stream(&self, rounds: Rounds, mode: Mode) -> Stream {
-        let end = Endpoint::new(&self.data, rounds, mode == Mode::Pull, None);
-        Stream { end, requested: (rounds == Rounds::One).then_some(Weight::Full) }
+        Stream { end: Endpoint::new(&self.data, rounds, mode == Mode::Pull, None) }
     }
 
     /// Creates the responder's end of a connection.
@@ -94,8 +90,6 @@ impl Host {
 #[derive(Debug)]
 pub struct Stream {
     pub(crate) end: Endpoint,
-    /// The round that the program has requested, until it starts.
-    pub(crate) requested: Option<Weight>,
 }
 
 impl Stream {
@@ -103,9 +97,7 @@ impl Stream {
     /// current round, if any, is complete. With [`Rounds::One`], this has no effect: the only round
     /// starts automatically.
     pub fn gossip(&mut self) {
-        if self.end.rounds == Rounds::Many {
-            self.requested = Some(Weight::Full);
-        }
+        self.end.request_round(Weight::Full);
     }
 
     /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
@@ -138,7 +130,7 @@ impl Stream {
     /// # }
     /// ```
     pub fn enable_push(&mut self, host: &mut Host) {
-        self.end.enable_push(&mut host.data);
+        self.end.enable_push(host);
     }
 
     /// Queues one push with the host's new own and shared writes, unless earlier bytes still wait
@@ -147,11 +139,7 @@ impl Stream {
     ///
     /// If a push has failed in either direction, this requests a round that repairs it.
     pub fn push(&mut self, host: &mut Host) {
-        let own = host.view().own_short();
-        self.end.push(&mut host.data, |source| source.host == own);
-        if self.pusher().is_some_and(Pusher::take_need_for_round) {
-            self.gossip();
-        }
+        self.end.push_own(host);
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.
@@ -162,36 +150,19 @@ impl Stream {
     /// The invalid message changes nothing. After an error, the stream transmits nothing more, and
     /// every later call returns the same error.
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
-        self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
+        self.end.receive(host, bytes)
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
-        let Ok(bytes) = self.next_bytes(max, |terms| {
-            let terms = host.view().stream_terms(terms);
-            Ok::<_, Infallible>(host.build_syn(&terms))
-        });
-        bytes
-    }
-
-    /// Returns up to `max` bytes. If a requested round can start, `begin` builds its first message.
-    pub(crate) fn next_bytes<E>(
-        &mut self,
-        max: usize,
-        begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
-    ) -> Result<Vec<u8>, E> {
-        let end = &mut self.end;
-        if let Some(weight) = self.requested
-            && end.can_start_round()
-            && max > 0
+        if max > 0
+            && let Some(terms) = self.end.due_round()
         {
-            end.session.weight = weight;
-            let syn = begin(end.terms(Some(Kind::SynAck)))?;
-            self.requested = None;
-            end.start_round(syn);
+            let terms = host.view().stream_terms(terms);
+            self.end.start_round(&host.build_syn(&terms));
         }
-        Ok(end.outbound.take(max))
+        self.end.transmit(max)
     }
 
     /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
@@ -201,7 +172,7 @@ impl Stream {
 
     /// The number of completed rounds.
     pub const fn rounds(&self) -> u64 {
-        self.end.completed_rounds
+        self.end.completed_rounds()
     }
 }
 
@@ -214,13 +185,12 @@ pub struct Exchange {
 impl Exchange {
     /// Lets this end send and receive pushes, like [`Stream::enable_push`].
     pub fn enable_push(&mut self, host: &mut Host) {
-        self.end.enable_push(&mut host.data);
+        self.end.enable_push(host);
     }
 
     /// Queues one push with the host's new own and shared writes, like [`Stream::push`].
     pub fn push(&mut self, host: &mut Host) {
-        let own = host.view().own_short();
-        self.end.push(&mut host.data, |source| source.host == own);
+        self.end.push_own(host);
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.
@@ -230,13 +200,13 @@ impl Exchange {
     /// The same as for [`Stream::receive`]. A peer that uses this host's id is also refused, and
     /// the host records the conflict ([`Host::conflicts`]).
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
-        self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
+        self.end.receive(host, bytes)
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, max: usize) -> Vec<u8> {
-        self.end.outbound.take(max)
+        self.end.transmit(max)
     }
 
     /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
@@ -246,6 +216,6 @@ impl Exchange {
 
     /// The number of completed rounds.
     pub const fn rounds(&self) -> u64 {
-        self.end.completed_rounds
+        self.end.completed_rounds()
     }
 }

@@ -32,6 +32,7 @@ pub(crate) mod doubts;
 pub(crate) mod entries;
 pub(crate) mod entry;
 pub(crate) mod extensions;
+pub(crate) mod flow;
 pub(crate) mod keep;
 pub(crate) mod ledger;
 pub(crate) mod lines;

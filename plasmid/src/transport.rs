@@ -5,3 +5,4 @@ mod rounds;
 
 pub(crate) mod gossiper;
 pub(crate) mod stream;
+pub(crate) mod stream_end;

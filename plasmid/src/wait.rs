@@ -6,9 +6,7 @@
 //!
 //! In [`delivery`], each stream works out what its peer holds, and enters that into the host's
 //! table of [receipts](crate::receipts). [`seen`] blocks until enough peers there have the data.
-//! [`bulk`] looks into the long messages of a stream, for a node.
 
-pub(crate) mod bulk;
 mod deadline;
 pub(crate) mod delivery;
 pub(crate) mod news;

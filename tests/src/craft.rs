@@ -80,6 +80,10 @@ pub mod tag {
     pub const BEHIND: u64 = 68;
     /// How long the values with a TTL in the delta have left to live.
     pub const DEADLINES: u64 = 70;
+    /// How much the sender has read, and how old the changes are that will follow.
+    pub const FLOW: u64 = 72;
+    /// The sender does not ask for the updates that the receiver has omitted.
+    pub const DECLINED: u64 = 74;
 }
 
 /// The version that stands for an eviction.

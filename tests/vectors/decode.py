@@ -23,6 +23,7 @@ LASTING, UNHEARD, SWEPT, CALL, AGES, PART, STAGE, FAILED = 48, 50, 52, 54, 56, 5
 CHANNELS = 64
 SKIPPED = 66
 BEHIND = 68
+FLOW, DECLINED = 72, 74
 DEADLINES = 70
 EVICTED = 1 << 60
 STEP = 16
@@ -1008,6 +1009,10 @@ LENIENT = {
     CHANNELS: lambda _reader, _message: {},
     SKIPPED: lambda _reader, _message: {},
     BEHIND: lambda reader, _: {"lag_ms": reader.varint()},
+    FLOW: lambda reader, _: {
+        name: reader.varint() for name in ("read", "clock_ms", "lag_ms", "cut_off_ms")
+    },
+    DECLINED: lambda _reader, _message: {},
     DEADLINES: decode_deadlines,
 }
 

@@ -15,7 +15,6 @@ const MAX_ITEMS: usize = 1 << 16;
 
 /// Where a change has come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Source {
     /// The host that has sent the change, or this host for its own writes.
     pub host: ShortId,

@@ -8,16 +8,16 @@
 //! A host that is not ready gets the peer's whole ledger with the first round. A host that is going
 //! hands over its own in the same way.
 
-use core::convert::Infallible;
-
 use crate::channel::Channel;
 use crate::error::Error;
 use crate::gossiper::confirmation::{Claim, Confirmation};
 use crate::gossiper::session::{MESSAGE_MS, Round, Session, Surroundings};
 use crate::host::Host;
 use crate::round::lack::{Lacks, is_own};
-use crate::stream::{Exchange, Mode, Rounds, Stream};
+use crate::stream::endpoint::Endpoint;
+use crate::stream::{Mode, Rounds};
 use crate::wire::call::StartStage;
+use crate::wire::push::Weight;
 use crate::wire::short::ShortId;
 
 /// Why this host opens a channel.
@@ -50,20 +50,20 @@ pub(super) enum TransferOutcome {
 }
 
 #[derive(Debug)]
-enum End {
+enum Role {
     Initiator {
-        stream: Stream,
         goal: Goal,
         peer: ShortId,
         /// What the peer has lacked in the last round, if that was not enough.
         offered: Option<Lacks>,
     },
-    Responder(Exchange),
+    Responder,
 }
 
 #[derive(Debug)]
 pub(super) struct Transfer {
-    end: End,
+    end: Endpoint,
+    role: Role,
     session: Session,
 }
 
@@ -74,23 +74,24 @@ impl Transfer {
         let mut stream = host.create_stream(Rounds::Many, mode);
         stream.end.session.min_cells = cells;
         stream.gossip();
-        let end = End::Initiator { stream, goal, peer, offered: None };
-        Transfer { end, session: Session::default() }
+        let role = Role::Initiator { goal, peer, offered: None };
+        Transfer { end: stream.end, role, session: Session::default() }
     }
 
     pub(super) fn accept(host: &Host) -> Self {
-        Transfer { end: End::Responder(host.exchange(Rounds::Many)), session: Session::default() }
+        let end = host.exchange(Rounds::Many).end;
+        Transfer { end, role: Role::Responder, session: Session::default() }
     }
 
     /// `None` if the peer has opened the channel.
     pub(super) const fn goal(&self) -> Option<Goal> {
-        if let End::Initiator { goal, .. } = self.end { Some(goal) } else { None }
+        if let Role::Initiator { goal, .. } = self.role { Some(goal) } else { None }
     }
 
     pub(super) fn peer(&self) -> Option<ShortId> {
-        match self.end {
-            End::Initiator { peer, .. } => Some(peer),
-            End::Responder(_) => self.session.peer().map(|peer| peer.short),
+        match self.role {
+            Role::Initiator { peer, .. } => Some(peer),
+            Role::Responder => self.session.peer().map(|peer| peer.short),
         }
     }
 
@@ -107,10 +108,7 @@ impl Transfer {
 
     /// Whether a round is under way.
     pub(super) fn is_in_round(&self) -> bool {
-        match &self.end {
-            End::Initiator { .. } => true,
-            End::Responder(exchange) => exchange.end.is_in_round(),
-        }
+        self.end.is_initiator() || self.end.is_in_round()
     }
 
     pub(super) const fn has_refused(&self) -> bool {
@@ -127,24 +125,22 @@ impl Transfer {
         &mut self,
         around: &mut Surroundings<'_>,
         channel: &Channel,
-        bytes: &[u8],
+        mut bytes: &[u8],
     ) -> Result<Option<TransferOutcome>, Error> {
-        let rounds = self.rounds();
+        let rounds = self.end.completed_rounds();
         let busy_ms = channel.busy_ms();
-        let respond = |message: &[u8], terms| self.session.respond(around, message, terms, busy_ms);
-        match &mut self.end {
-            End::Initiator { stream, .. } => stream.receive_with(bytes, respond)?,
-            End::Responder(exchange) => exchange.receive_with(bytes, respond)?,
+        while let Some((message, terms)) = self.end.next_message(&mut bytes)? {
+            self.end.on_answer(self.session.respond(around, &message, terms, busy_ms)?)?;
         }
         if let Some((peer, cells)) = self.peer().zip(self.session.undecoded_cells()) {
             return Ok(Some(TransferOutcome::Undecoded { peer, cells }));
         }
         let age_ms = around.now - channel.started_at();
         let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
-        if self.rounds() == rounds {
+        if self.end.completed_rounds() == rounds {
             if may_pause
                 && around.has_waiting_news
-                && let End::Initiator { goal: Goal::Pull, peer, .. } = self.end
+                && let Role::Initiator { goal: Goal::Pull, peer, .. } = self.role
             {
                 return Ok(Some(TransferOutcome::Paused { peer }));
             }
@@ -164,29 +160,17 @@ impl Transfer {
         if !channel.is_open() || channel.unsent_len() > 0 {
             return;
         }
-        let bytes = match &mut self.end {
-            End::Initiator { stream, .. } => {
-                let syn = |terms| Ok::<_, Infallible>(self.session.syn(around, terms));
-                let Ok(bytes) = stream.transmit_with(usize::MAX, syn);
-                bytes
-            }
-            End::Responder(exchange) => exchange.transmit(usize::MAX),
-        };
-        channel.write(&bytes, around.now);
-    }
-
-    const fn rounds(&self) -> u64 {
-        match &self.end {
-            End::Initiator { stream, .. } => stream.rounds(),
-            End::Responder(exchange) => exchange.rounds(),
+        if let Some(terms) = self.end.due_round() {
+            self.end.start_round(&self.session.syn(around, terms));
         }
+        channel.write(&self.end.transmit(usize::MAX), around.now);
     }
 
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
     fn judge(&mut self, host: &Host, round: Round) -> Option<TransferOutcome> {
         let peer = self.session.peer()?;
         let caught_up = TransferOutcome::CaughtUp { stage: peer.stage, updates: round.updates };
-        let End::Initiator { stream, goal, offered, .. } = &mut self.end else {
+        let Role::Initiator { goal, offered, .. } = &mut self.role else {
             // A peer that asks for a confirmation has offered all that it had.
             let has_all = !peer.is_pulling && !round.has_missed && !round.may_lack_spans;
             return has_all.then_some(caught_up);
@@ -211,7 +195,7 @@ impl Transfer {
             Proof::Nothing => return Some(TransferOutcome::Unproven),
             Proof::NeedsRound => {
                 *offered = Some(round.lacks);
-                stream.gossip();
+                self.end.request_round(Weight::Full);
                 return None;
             }
         };

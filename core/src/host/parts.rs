@@ -38,7 +38,7 @@ use crate::wire::entry::Entry;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerPage, Span};
 use crate::wire::message::{Kind, Message, Sender};
-use crate::wire::push::{Push, Weight};
+use crate::wire::push::Push;
 use crate::wire::short::ShortId;
 
 /// A host without a clock advances its running time by this much for each received message.
@@ -299,6 +299,7 @@ pub(super) fn extend_answer<'a>(
         answer.features = Extensions::features(message).unwrap_or_default();
         answer.cx.weight = cut::agreed_weight(message, terms);
         answer.has_peer_skipped = Extensions::has_skipped(message);
+        answer.is_declined = Extensions::declines(message);
         answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
             answer.lacks = found.missing.iter().filter_map(Lack::of).collect();
@@ -372,7 +373,7 @@ pub(super) fn read_push(
 ) {
     // A round fetches the updates that were skipped, and tells the peer of its dead values.
     if answer.cx.has_skipped || view.shared.ledger().has_just_objected_to(message.sender.short) {
-        section.asks_for_round = Some(Weight::Full);
+        section.asks_for_round = true;
     }
     let push = ReceivedPush::read(section, message, view);
     answer.has_all_shared = push.has_found_same_state();

@@ -76,6 +76,8 @@ pub struct Answer {
     pub(crate) has_peer_skipped: bool,
     /// Whether the received message or this answer has [cut](crate::round::cut) the round short.
     pub(crate) is_cut: bool,
+    /// Whether the peer has declined the rest of this host's updates in this round.
+    pub(crate) is_declined: bool,
 }
 
 impl Answer {

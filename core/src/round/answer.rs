@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use crate::round::compare::{Comparison, ComparisonSummary, Coverage, Missing, Wanted};
 use crate::round::context::Context;
+use crate::round::cut;
 use crate::round::describe::Request;
 use crate::round::grant::Grant;
 use crate::round::resume::{ResumePoint, RoundProgress};
@@ -36,9 +37,15 @@ pub(crate) fn answer(
         && let Some(rest) =
             ResumePoint::after(terms.stream.asked, view, message, summary.until, cx.is_news)
     {
-        let start = start_of_rest(rest, message, &request, &missing);
-        request = Request::Rest(start.short);
-        asked = Some(start);
+        if cut::declines(message, terms) {
+            request = Request::Nothing;
+            extensions.declines = true;
+            cx.declines = true;
+        } else {
+            let start = start_of_rest(rest, message, &request, &missing);
+            request = Request::Rest(start.short);
+            asked = Some(start);
+        }
     }
     note_findings(view, message, summary, &request, terms, cx);
     extensions.swept = summary.swept;

@@ -47,6 +47,8 @@ pub(crate) struct Context {
     pub(crate) may_lack_more: bool,
     /// Whether to start another round immediately.
     pub(crate) again: bool,
+    /// Whether the answer [declines](crate::round::cut) the updates that the peer has omitted.
+    pub(crate) declines: bool,
 
     // Also from the step *answer*, but only if that step writes a message.
     /// Whether the peer will reply to the answer.

@@ -1,9 +1,10 @@
-//! Cuts a round short if it would transfer more than its [`Weight`] allows. Only a stream with
-//! *pushes*, which deliver changes at once, has rounds that are not full.
+//! Cuts a round short. Only a stream with *pushes*, which deliver changes at once, does that.
 //!
 //! A large difference on such a stream usually consists of pushes that are on their way, perhaps on
-//! other streams. A full round would send them again. A round that is cut proves nothing, and
-//! counts as none.
+//! other streams. A round would send them again. So there are two ways to end it early:
+//!
+//! * The sender *cuts* a light round if it has more than a few updates. That round proves nothing.
+//! * The receiver *declines* the rest of a full round. It goes on in the other direction.
 
 use alloc::vec::Vec;
 
@@ -18,6 +19,10 @@ use crate::wire::push::{Push, Weight};
 /// round can carry.
 pub(crate) const MAX_LIGHT_CELLS: usize = 96;
 
+/// The bytes by which an answer in a light round can exceed the message that it answers. The limit
+/// is relative, so that two hosts can still exchange a long digest.
+const MAX_LIGHT_GROWTH: usize = 4 << 10;
+
 /// The weight on which both ends have agreed for the round of `message`.
 pub(crate) fn agreed_weight(message: &Message<'_>, terms: &Terms) -> Weight {
     let announced = || Extensions::features(message).unwrap_or_default().weight;
@@ -29,15 +34,19 @@ pub(crate) fn agreed_weight(message: &Message<'_>, terms: &Terms) -> Weight {
     }
 }
 
-/// Whether an answer exceeds the weight of its round. Its limit is relative to the message that it
-/// answers, so that two hosts can still exchange a long digest.
-pub(crate) const fn is_too_long(len: usize, cx: &Context, terms: &Terms) -> bool {
-    let max_growth = match cx.weight {
-        Weight::Light => 4 << 10,
-        Weight::Medium => 128 << 10,
-        Weight::Full => return false,
+/// Whether an answer exceeds the weight of its round.
+pub(crate) fn is_too_long(len: usize, cx: &Context, terms: &Terms) -> bool {
+    cx.weight == Weight::Light && (cx.has_omitted || len > terms.received_len + MAX_LIGHT_GROWTH)
+}
+
+/// Whether this host declines the updates that `message` has omitted.
+pub(crate) fn declines(message: &Message<'_>, terms: &Terms) -> bool {
+    // The first answer on a stream also brings the agreement.
+    let is_understood = || {
+        terms.stream.pushes == PushMode::Agreed
+            || Extensions::features(message).is_some_and(|it| it.controls_flow)
     };
-    cx.has_omitted || len > terms.received_len + max_growth
+    terms.stream.declines && message.more.is_some_and(|more| more.left > 0) && is_understood()
 }
 
 /// Builds the push that takes the place of an answer, and cuts the round.

@@ -71,6 +71,8 @@ pub struct StreamTerms {
     pub(crate) progress: Option<RoundProgress>,
     /// The weight of the round in progress.
     pub(crate) weight: Weight,
+    /// Whether this end would [decline](crate::round::cut) updates that the peer omits.
+    pub(crate) declines: bool,
     /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
@@ -96,6 +98,7 @@ impl StreamTerms {
         asked: None,
         progress: None,
         weight: Weight::Full,
+        declines: false,
         is_pull: false,
         is_read_only: false,
         is_unsealed: false,

@@ -77,13 +77,19 @@ pub(crate) fn put_own(
     if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
         *held = from;
     }
-    if missing.len() > free.bytes {
-        free.bytes = free.bytes.max(missing.next_len().min(largest));
+    if missing.len() > free.bytes || sent.1 < own.gc_version {
+        free.bytes = free.bytes.max(least_len(&missing, own, sent.1).min(largest));
     }
     let fit = missing.put(out, &mut free);
     missing.add_labels_to(labels);
     *sent = (own.generation, reached(fit, own, sent.1)?);
     Ok(())
+}
+
+/// The space that a push needs to be of use to a peer with the version `held`. One that has missed
+/// a compaction needs all updates at once.
+fn least_len(missing: &Missing<'_>, copy: &Replica, held: u64) -> usize {
+    if held < copy.gc_version { usize::MAX } else { missing.next_len() }
 }
 
 /// The version that a peer with the version `held` reaches through the updates that fit.
@@ -156,7 +162,7 @@ pub(crate) fn put_part(
     let Some(copy) = view.copies.at(item.short) else { return Ok(false) };
     let held = sent.held(item, copy);
     let Some(missing) = Missing::after(view, item.short, copy, held) else { return Ok(false) };
-    free.bytes = free.bytes.max(missing.next_len().min(largest));
+    free.bytes = free.bytes.max(least_len(&missing, copy, held).min(largest));
     let start = out.len();
     let Ok(to) = reached(missing.put(out, &mut free), copy, held) else {
         out.truncate(start);

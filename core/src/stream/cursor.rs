@@ -1,11 +1,11 @@
 //! Tracks how far the pushes of one stream have got. A *push* delivers changes at once, outside of
 //! a round of gossip.
 //!
-//! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
-//! changes after the mark, and advances it. Between nodes, a large copy goes in parts. If a push
-//! cannot carry the changes, nothing is pushed until a round has given the cursor a new mark. The
-//! exception is a map with many *program messages*, which programs send to other members: only that
-//! map waits for the round. So does a delete that the host has already forgotten.
+//! A round gives the peer everything up to a [`Mark`]. Each push carries the changes after the
+//! mark, and advances it. Between nodes, a large copy goes in parts. If a push cannot carry the
+//! changes, nothing is pushed until a complete round has given the cursor a new mark. The exception
+//! is a map with many *program messages*, which programs send to other members: only that map waits
+//! for the round. So does a delete that the host has already forgotten.
 
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -26,13 +26,16 @@ use crate::wire::short::ShortId;
 /// the longest other sections fit into a message on a stream.
 const QUOTA: Quota = Quota { bytes: 120 << 10, entries: 2048 };
 
+/// A lower quota would spend too much on the headers of pushes.
+const MIN_QUOTA_BYTES: usize = 16 << 10;
+
 /// The space for the largest key and value that the default limits allow. Between two nodes, a push
 /// grows to this size for a single update.
 pub(super) const LARGEST_UPDATE: usize = (1 << 20) + (4 << 10);
 
 /// A point in the changes of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mark {
+pub struct Mark {
     /// The generation and version of the host's own map.
     pub(crate) own: (u64, u64),
     /// The position in the host's *outbox*, its list of changes to shared keys and others' maps.
@@ -50,6 +53,8 @@ impl Mark {
 pub(crate) struct PushCursor {
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
+    /// Whether the cursor has ever had a mark.
+    has_started: bool,
     /// What the peer was sent of the changes after that mark.
     sent_copies: SentCopies,
     /// The copies whose changes before that mark exceed a push. Each push has a part of the first
@@ -76,6 +81,7 @@ impl PushCursor {
     pub(super) fn new(data: &Data) -> Self {
         PushCursor {
             sent: None,
+            has_started: false,
             sent_copies: SentCopies::default(),
             large_copies: VecDeque::new(),
             latest: Mark::of(data),
@@ -88,13 +94,41 @@ impl PushCursor {
         }
     }
 
-    /// Whether changes remain for the peer. `None` while the cursor waits for a round.
-    pub(super) fn has_more(&self, data: &Data, wants: &dyn Fn(Source) -> bool) -> Option<bool> {
-        let sent = self.sent?;
+    /// Whether changes remain that later pushes will carry.
+    pub(super) fn has_more(&self, data: &Data, wants: &dyn Fn(Source) -> bool) -> bool {
+        let Some(sent) = self.sent else { return false };
         let end = Mark::of(data);
         let has_own = sent.own != end.own && wants(Source::own(data.state.own_short()));
-        let has_maps = !self.large_copies.is_empty() || !self.left_to_round.is_empty();
-        Some(has_own || has_maps || sent.outbox != end.outbox)
+        has_own || !self.large_copies.is_empty() || sent.outbox != end.outbox
+    }
+
+    pub(super) const fn is_pushing(&self) -> bool {
+        self.sent.is_some()
+    }
+
+    pub(super) const fn latest(&self) -> Mark {
+        self.latest
+    }
+
+    pub(super) fn has_passed(&self, mark: Mark) -> bool {
+        let is_beyond = |sent: Mark| sent.own >= mark.own && sent.outbox >= mark.outbox;
+        self.large_copies.is_empty() && self.sent.is_none_or(is_beyond)
+    }
+
+    pub(super) fn limit_quota(&mut self, bytes: usize) {
+        self.quota.bytes = bytes.clamp(MIN_QUOTA_BYTES, QUOTA.bytes);
+    }
+
+    /// Starts the pushes before any round is complete. They carry the changes since the start of
+    /// the last round, or else `all` that the host has recorded. Returns `false` if they have
+    /// started before.
+    pub(crate) fn start(&mut self, data: &Data, all: bool) -> bool {
+        if mem::replace(&mut self.has_started, true) {
+            return false;
+        }
+        let first = Mark { own: (data.state.own().generation, 0), outbox: 0 };
+        self.sent = Some(if all { first } else { self.round_start });
+        true
     }
 
     /// Whether some changes of the host have been neither pushed nor skipped.
@@ -166,6 +200,7 @@ impl PushCursor {
         let sent = self.sent.unwrap_or(self.round_start);
         let sent = Mark { own: sent.own.max(own), outbox: sent.outbox.max(outbox) };
         self.sent = Some(sent);
+        self.has_started = true;
         self.left_to_round.clear();
     }
 

@@ -14,13 +14,14 @@ use crate::round::describe::put_acked;
 use crate::round::put::Labels;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::state::view::View;
-use crate::stream::cursor::PushCursor;
+use crate::stream::cursor::{Mark, PushCursor};
 use crate::wire::ages::Ages;
 use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::wire::extensions::Extensions;
+use crate::wire::flow::FlowReport;
 use crate::wire::message::{Kind, Writer};
 use crate::wire::notice::Notice;
-use crate::wire::push::{Features, MAX_DIRECT, Push, Relay, Weight};
+use crate::wire::push::{Features, MAX_DIRECT, Push, Relay};
 use crate::wire::short::ShortId;
 use crate::wire::time::Time;
 
@@ -45,8 +46,8 @@ pub struct Pusher {
     pub(crate) cursor: PushCursor,
     /// Whether the peer's last message of a round was *sealed*: encrypted with a cluster secret.
     pub(crate) is_peer_sealing: bool,
-    /// The round that is needed, because a push has failed or may be lost, in either direction.
-    needed_round: Option<Weight>,
+    /// Whether a round is needed, because a push has failed or may be lost, in either direction.
+    needs_round: bool,
     /// Whether this end has yet to send a ping.
     must_ping: bool,
     /// Whether this end has yet to answer a ping.
@@ -65,6 +66,14 @@ pub struct Pusher {
     lag_ms: u64,
     told: Backlog,
     peer_backlog: Backlog,
+    /// The section `flow` of the next push, and its lag if that push leaves changes behind.
+    flow: FlowReport,
+    queued_ms: u64,
+    /// The peer's last such section, until it is taken.
+    peer_flow: Option<FlowReport>,
+    /// Whether the next push may have changes.
+    has_room: bool,
+    declines: bool,
     message_bytes: usize,
     /// The space for updates in the next message of a long round.
     pub(crate) part_bytes: usize,
@@ -80,7 +89,7 @@ impl Pusher {
             agreed: Features::default(),
             cursor: PushCursor::new(data),
             is_peer_sealing: true,
-            needed_round: None,
+            needs_round: false,
             must_ping: false,
             must_answer: false,
             has_answer: false,
@@ -92,6 +101,11 @@ impl Pusher {
             lag_ms: 0,
             told: Backlog::default(),
             peer_backlog: Backlog::default(),
+            flow: FlowReport::default(),
+            queued_ms: 0,
+            peer_flow: None,
+            has_room: true,
+            declines: false,
             message_bytes: MAX_STREAM_MESSAGE,
             part_bytes: usize::MAX,
             backlog_bytes: usize::MAX,
@@ -112,6 +126,59 @@ impl Pusher {
     /// Whether both ends have announced that they answer questions.
     pub const fn has_receipts(&self) -> bool {
         self.agreed.gives_receipts
+    }
+
+    /// Announces that this end reports what it has read, and lets its peer decline updates.
+    pub const fn offer_flow_control(&mut self) {
+        self.offer.controls_flow = true;
+    }
+
+    /// Whether both ends have announced that.
+    pub const fn controls_flow(&self) -> bool {
+        self.agreed.controls_flow
+    }
+
+    /// Sets what the next push reports. If that push leaves changes behind, it has the lag
+    /// `queued_ms` instead.
+    pub const fn report(&mut self, flow: FlowReport, queued_ms: u64) {
+        self.flow = flow;
+        self.queued_ms = queued_ms;
+    }
+
+    /// Takes the last report that has arrived.
+    pub const fn take_report(&mut self) -> Option<FlowReport> {
+        self.peer_flow.take()
+    }
+
+    /// Limits the changes in the next push to about so many bytes. With 0, it has none.
+    pub fn set_room(&mut self, bytes: usize) {
+        self.has_room = bytes > 0;
+        self.cursor.limit_quota(bytes);
+    }
+
+    /// Sets whether this end declines the rest of a round that needs several messages for it.
+    pub const fn set_declining(&mut self, declines: bool) {
+        self.declines = declines;
+    }
+
+    /// Whether this end declines, and its peer is not known to be unable to understand that.
+    pub(crate) const fn may_decline(&self) -> bool {
+        self.declines && (self.controls_flow() || !self.is_agreed())
+    }
+
+    /// The end of the host's changes at the last attempt to push.
+    pub const fn latest(&self) -> Mark {
+        self.cursor.latest()
+    }
+
+    /// Whether no change before `mark` waits for a push.
+    pub fn has_passed(&self, mark: Mark) -> bool {
+        self.cursor.has_passed(mark)
+    }
+
+    /// Whether pushes carry changes. They do not while they wait for a round.
+    pub const fn is_pushing(&self) -> bool {
+        self.cursor.is_pushing()
     }
 
     /// Sends a control message with the next push. Returns `false` if the peer has it already, or
@@ -181,9 +248,7 @@ impl Pusher {
         if !self.has_receipts() {
             return Backlog::default();
         }
-        // A backlog that has overflowed the outbox lasts until a round has delivered it.
-        let has_more = self.cursor.has_more(data, wants).unwrap_or(self.told.has_more);
-        Backlog { has_more, lag_ms: self.lag_ms }
+        Backlog { has_more: self.cursor.has_more(data, wants), lag_ms: self.lag_ms }
     }
 
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
@@ -217,12 +282,7 @@ impl Pusher {
 
     /// Records that only a round can show what the peer has.
     pub const fn ask_for_round(&mut self) {
-        self.needed_round = Some(Weight::Full);
-    }
-
-    /// Likewise, but a round of this weight is enough.
-    pub fn need_round(&mut self, weight: Weight) {
-        self.needed_round = self.needed_round.max(Some(weight));
+        self.needs_round = true;
     }
 
     /// Makes the next push ask the peer for a sign of life.
@@ -248,17 +308,12 @@ impl Pusher {
 
     /// Whether a round is needed to repair a push.
     pub const fn needs_round(&self) -> bool {
-        self.needed_round.is_some()
+        self.needs_round
     }
 
     /// Returns whether a round is needed to repair a push, and clears that need.
     pub fn take_need_for_round(&mut self) -> bool {
-        self.take_needed_round().is_some()
-    }
-
-    /// Likewise, but returns the weight of that round.
-    pub const fn take_needed_round(&mut self) -> Option<Weight> {
-        self.needed_round.take()
+        mem::take(&mut self.needs_round)
     }
 
     /// Sends a [`Control::Relay`].
@@ -274,9 +329,10 @@ impl Pusher {
 
     /// Handles the flags and control messages of a received push.
     pub(crate) fn on_push(&mut self, received: ReceivedPush) {
-        let ReceivedPush { section: push, controls, lag_ms } = received;
+        let ReceivedPush { section: push, controls, lag_ms, flow } = received;
         self.peer_backlog = Backlog { has_more: push.has_more, lag_ms: lag_ms.unwrap_or(0) };
-        self.needed_round = self.needed_round.max(push.asks_for_round);
+        self.peer_flow = flow.or(self.peer_flow);
+        self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
         if let Some(relay) = push.relay {
@@ -297,7 +353,7 @@ impl Pusher {
         is_responder: bool,
         wants: &dyn Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
-        let has_changes = self.cursor.is_behind(data) && !stream.is_pull;
+        let has_changes = self.has_room && self.cursor.is_behind(data) && !stream.is_pull;
         let has_requests = self.must_ping || self.needs_round() && is_responder;
         let has_requests = has_requests || self.outgoing.iter().next().is_some();
         let has_requests = has_requests || self.backlog(data, wants) != self.told;
@@ -349,7 +405,7 @@ impl Pusher {
         let backlog = self.backlog(data, wants);
         let is_backlog_new = mem::replace(&mut self.told, backlog) != backlog;
         let push = Push {
-            asks_for_round: if is_responder { self.take_needed_round() } else { None },
+            asks_for_round: is_responder && self.take_need_for_round(),
             is_ping: mem::take(&mut self.must_ping),
             is_answer: must_answer && self.has_receipts(),
             cuts_round: false,
@@ -364,8 +420,10 @@ impl Pusher {
         if receipt.is_some() {
             put_acked(&mut out, view, stream.peer);
         }
+        let lag_ms = if backlog.has_more { self.queued_ms.max(1) } else { self.flow.lag_ms };
         let mut extensions = Extensions {
             push: Some(&push),
+            flow: self.controls_flow().then_some(FlowReport { lag_ms, ..self.flow }),
             receipt: receipt.as_ref(),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),

@@ -10,6 +10,7 @@ use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::call::{CallSection, StartStage};
 use crate::wire::deadlines::{self, Deadline};
 use crate::wire::doubts;
+use crate::wire::flow::FlowReport;
 use crate::wire::ledger::{LedgerObjection, LedgerSection, MAX_HEAD_LEN, MAX_LINE_LEN, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
@@ -76,6 +77,9 @@ pub(crate) struct Extensions<'a> {
     pub(crate) lag_ms: Option<u64>,
     /// How long the enclosed values with a TTL have left to live. Space is reserved for all lines.
     pub(crate) deadlines: Vec<Deadline>,
+    pub(crate) flow: Option<FlowReport>,
+    /// Whether the sender does not ask for the updates that the receiver has omitted in this round.
+    pub(crate) declines: bool,
 }
 
 // Reading.
@@ -185,6 +189,14 @@ impl Extensions<'_> {
         deadlines::read(body(message, tag::DEADLINES)?).ok()
     }
 
+    pub(crate) fn flow(message: &Message<'_>) -> Option<FlowReport> {
+        FlowReport::read(body(message, tag::FLOW)?).ok()
+    }
+
+    pub(crate) fn declines(message: &Message<'_>) -> bool {
+        body(message, tag::DECLINED).is_some()
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
@@ -235,6 +247,7 @@ impl Extensions<'_> {
             + usize::from(self.accepts_channels) * FLAG_LEN
             + usize::from(self.has_skipped) * FLAG_LEN
             + deadlines::len(&self.deadlines)
+            + usize::from(self.declines) * FLAG_LEN
     }
 }
 
@@ -299,6 +312,10 @@ impl Extensions<'_> {
         put(out, tag::BEHIND, self.lag_ms, |ms, out| varint::put(out, ms));
         if !self.deadlines.is_empty() {
             put(out, tag::DEADLINES, Some(&*self.deadlines), deadlines::put);
+        }
+        put(out, tag::FLOW, self.flow, FlowReport::put);
+        if self.declines {
+            out.flag(tag::DECLINED);
         }
     }
 }

@@ -57,6 +57,8 @@ pub(super) mod tag {
     pub(crate) const SKIPPED: u64 = 66;
     pub(crate) const BEHIND: u64 = 68;
     pub(crate) const DEADLINES: u64 = 70;
+    pub(crate) const FLOW: u64 = 72;
+    pub(crate) const DECLINED: u64 = 74;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -24,9 +24,12 @@ const READ_ONLY: u8 = 2;
 /// holds the peer's state. It accepts pushes if the peer has this flag too.
 const GIVES_RECEIPTS: u8 = 4;
 
-/// The flags in `features` by which both ends agree on the [`Weight`] of this round.
+/// The flag in `features` by which both ends agree that this round is [light](Weight::Light).
 const LIGHT: u8 = 8;
-const MEDIUM: u8 = 16;
+
+/// The flag in `features` by which a host announces that it sends and reads the sections `flow` and
+/// `declined`.
+const CONTROLS_FLOW: u8 = 32;
 
 /// The size of the section `features`, in bytes.
 const FEATURES_LEN: usize = 3;
@@ -39,7 +42,6 @@ const PING: u8 = 8;
 const ANSWER: u8 = 16;
 const CUTS_ROUND: u8 = 32;
 const HAS_MORE: u8 = 64;
-const ASKS_FOR_MEDIUM: u8 = 128;
 
 /// The rules that a stream with pushes checks, beyond those of the decoder.
 const NOT_AN_ACK: &str = "a push is not an Ack, or asks for an answer";
@@ -58,8 +60,6 @@ pub(crate) type Relay = Option<Vec<ShortId>>;
 pub enum Weight {
     /// A few small updates.
     Light,
-    /// About as much as one push.
-    Medium,
     /// All that is missing.
     #[default]
     Full,
@@ -68,8 +68,8 @@ pub enum Weight {
 /// The section `push`, which marks a message of the kind `Ack` as a push.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Push {
-    /// The round that the sender asks the initiator to start. It is never light.
-    pub(crate) asks_for_round: Option<Weight>,
+    /// Whether the sender asks the initiator to start a full round.
+    pub(crate) asks_for_round: bool,
     /// Whether the sender asks for any message, as a sign of life.
     pub(crate) is_ping: bool,
     /// Whether the push answers a ping, and so shows that its sender still receives messages.
@@ -88,6 +88,7 @@ pub(crate) struct Features {
     pub(crate) accepts_pushes: bool,
     pub(crate) is_read_only: bool,
     pub(crate) gives_receipts: bool,
+    pub(crate) controls_flow: bool,
     /// The weight of this one round.
     pub(crate) weight: Weight,
 }
@@ -97,6 +98,7 @@ impl Features {
         accepts_pushes: false,
         is_read_only: false,
         gives_receipts: false,
+        controls_flow: false,
         weight: Weight::Full,
     };
 
@@ -104,16 +106,12 @@ impl Features {
     pub(super) fn read(mut body: Reader<'_>, kind: Kind) -> Self {
         let flags = body.varint().ok();
         let has = |flag| flags.is_some_and(|flags| flags & u64::from(flag) > 0);
-        let weight = match (has(LIGHT), has(MEDIUM)) {
-            (true, _) => Weight::Light,
-            (false, true) => Weight::Medium,
-            (false, false) => Weight::Full,
-        };
         Features {
             accepts_pushes: has(ACCEPTS_PUSHES) && kind != Kind::Ack,
             is_read_only: has(READ_ONLY) && kind == Kind::SynAck,
             gives_receipts: has(GIVES_RECEIPTS) && kind != Kind::Ack,
-            weight,
+            controls_flow: has(CONTROLS_FLOW) && kind != Kind::Ack,
+            weight: if has(LIGHT) { Weight::Light } else { Weight::Full },
         }
     }
 
@@ -126,6 +124,7 @@ impl Features {
             accepts_pushes,
             is_read_only: self.is_read_only,
             gives_receipts,
+            controls_flow: self.controls_flow && peer.controls_flow && gives_receipts,
             weight: Weight::Full,
         }
     }
@@ -140,7 +139,7 @@ impl Features {
             | flag(self.is_read_only, READ_ONLY)
             | flag(self.gives_receipts, GIVES_RECEIPTS)
             | flag(self.weight == Weight::Light, LIGHT)
-            | flag(self.weight == Weight::Medium, MEDIUM);
+            | flag(self.controls_flow, CONTROLS_FLOW);
         out.push(flags);
     }
 }
@@ -168,9 +167,8 @@ impl Push {
             _ => return Err(Error::Malformed(BAD_RELAY)),
         };
         let has = |flag| flags & flag > 0;
-        let weight = if has(ASKS_FOR_MEDIUM) { Weight::Medium } else { Weight::Full };
         Ok(Push {
-            asks_for_round: has(ASKS_FOR_ROUND).then_some(weight),
+            asks_for_round: has(ASKS_FOR_ROUND),
             is_ping: has(PING),
             is_answer: has(ANSWER),
             cuts_round: has(CUTS_ROUND),
@@ -185,8 +183,7 @@ impl Push {
             Some(None) => (ENDS_RELAY, &[][..]),
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
-        let flags = flag(self.asks_for_round.is_some(), ASKS_FOR_ROUND)
-            | flag(self.asks_for_round == Some(Weight::Medium), ASKS_FOR_MEDIUM)
+        let flags = flag(self.asks_for_round, ASKS_FOR_ROUND)
             | flag(self.is_ping, PING)
             | flag(self.is_answer, ANSWER)
             | flag(self.cuts_round, CUTS_ROUND)

@@ -35,6 +35,7 @@ pub(crate) mod addresses;
 mod command;
 mod context;
 mod discovery;
+mod fetches;
 mod freshness;
 mod health;
 mod identity;
@@ -44,12 +45,10 @@ mod lifecycle;
 mod links;
 mod liveness;
 mod membership;
-mod pauses;
 mod problems;
 mod pushes;
 mod receipts;
 mod refusals;
-mod repairs;
 mod rounds;
 mod setup;
 mod siblings;
@@ -71,6 +70,7 @@ use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
+use crate::node::engine::fetches::Fetches;
 use crate::node::engine::freshness::Freshness;
 use crate::node::engine::health::Health;
 use crate::node::engine::identity::Identity;
@@ -82,11 +82,9 @@ use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
-use crate::node::engine::pauses::Pauses;
 use crate::node::engine::problems::Problems;
 use crate::node::engine::pushes::Pushes;
 use crate::node::engine::receipts::ReceiptService;
-use crate::node::engine::repairs::Repairs;
 use crate::node::engine::rounds::Rounds;
 pub(crate) use crate::node::engine::setup::{Purpose, Setup};
 use crate::node::engine::siblings::Siblings;
@@ -95,6 +93,7 @@ use crate::node::engine::times::{BACKLOG, CALL, PROBE, TICK};
 use crate::node::memory::Memory;
 use crate::node::stats::Stats;
 use crate::node::status::Status;
+use crate::transport::stream_end::Rest;
 
 /// A node without its sockets and threads. Durations are the [uptime](Now::uptime) of the node.
 pub(crate) struct Engine {
@@ -109,8 +108,7 @@ pub(crate) struct Engine {
     pushes: Pushes,
     siblings: Siblings,
     rounds: Rounds,
-    repairs: Repairs,
-    pauses: Pauses,
+    fetches: Fetches,
     freshness: Freshness,
     receipts: ReceiptService,
     search: Search,
@@ -171,6 +169,7 @@ impl Engine {
         let is_courier = purpose == Purpose::Delivery;
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
+        host.lock().write(plasmid_core::Host::record_changes)?;
         let identity = Identity::new(&host, setup.generated_id, rng.fork())?;
         let borrows_below = if setup.can_borrow { port } else { None };
         let addresses = Addresses::new(setup.own_addresses, borrows_below, setup.named_port);
@@ -205,8 +204,7 @@ impl Engine {
             pushes: Pushes::default(),
             siblings: Siblings::default(),
             rounds: Rounds::new(rng),
-            repairs: Repairs::default(),
-            pauses: Pauses::default(),
+            fetches: Fetches::default(),
             freshness: Freshness::default(),
             receipts: ReceiptService::new(is_courier),
             search,
@@ -241,6 +239,10 @@ impl Engine {
             EngineEvent::Received(id, bytes) => {
                 if self.siblings.is_short() {
                     self.read_ring(false)?;
+                }
+                if let Some(link) = self.links.get(id).filter(|link| link.is_in_round()) {
+                    let is_allowed = self.fetches.allows(link, &*context!(self));
+                    self.links.set_declining(id, !is_allowed);
                 }
                 self.links.on_received(id, bytes, now)?;
             }
@@ -290,7 +292,8 @@ impl Engine {
                     return self.finish(ending);
                 }
                 self.discovery.on_closing();
-                self.pauses.on_closing();
+                self.search.on_closing();
+                self.fetches.on_closing();
             }
         }
         self.dispatch()
@@ -349,7 +352,7 @@ impl Engine {
         let network = [self.links.next_at(), self.discovery.next_at(), self.rounds.next_at()];
         let peers = [self.health.next_at(), self.liveness.next_at(), self.layout.next_at()];
         let own = [self.membership.next_at(), self.closing.next_at(), self.problems.next_at()];
-        let next = self.turn_at.min(self.siblings.next_at()).min(self.pauses.next_at());
+        let next = self.turn_at.min(self.siblings.next_at());
         [network, peers, own].as_flattened().iter().copied().fold(next, Duration::min)
     }
 
@@ -376,8 +379,7 @@ impl Engine {
         stats.ring = self.siblings.counts();
         stats.bytes_in += stats.ring.bytes_in;
         stats.bytes_out += stats.ring.bytes_out;
-        let behind = self.freshness.behind(self.membership.roster(), self.now);
-        stats.behind = behind.max(self.pauses.delay(self.now));
+        stats.behind = self.freshness.behind(self.now);
         stats
     }
 
@@ -427,7 +429,7 @@ impl Engine {
         match event {
             LinkEvent::Changed(arrival) => self.on_arrival(arrival)?,
             LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
-            LinkEvent::NeedsRound(id, weight) => self.rounds.on_needed(id, weight, cx),
+            LinkEvent::NeedsRound(id) => self.rounds.on_needed(id, cx),
             LinkEvent::Full(max) => {
                 self.problems.complain(Warning::TooManyConnections { max }, cx.now)
             }
@@ -439,8 +441,7 @@ impl Engine {
                 self.liveness.on_closed(&link, reason, cx);
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
-                self.repairs.on_closed(&link, reason, &self.layout, cx);
-                self.pauses.on_round_ended(link.id);
+                self.fetches.forget(link.id);
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
                 self.problems.on_closed(&link, reason, cx);
@@ -452,10 +453,6 @@ impl Engine {
     }
 
     fn on_sign(&mut self, id: LinkId, sign: Sign) -> Result<(), Error> {
-        if matches!(sign, Sign::Part(..)) {
-            // The same changes can have come through the ring.
-            self.read_ring(false)?;
-        }
         let Some(link) = self.links.get(id) else { return Ok(()) };
         self.commands.extend(self.health.on_sign(link, &sign, self.now));
         let cx = context!(self);
@@ -468,35 +465,35 @@ impl Engine {
                 self.discovery.on_opened(link, cx);
                 self.search.on_opened(link, cx);
             }
-            Sign::RoundMessage => {
+            Sign::RoundMessage(rest) => {
                 self.identity.on_round_message(link, cx)?;
                 self.receipts.on_round_message(link, cx);
-            }
-            Sign::Part(speed, writer) => {
-                self.pauses.on_part(link, (speed, writer), &self.layout, cx)
-            }
-            Sign::Download => self.search.on_download(link, cx),
-            Sign::RoundDone { .. } => {
-                self.discovery.on_round_done(link, cx);
-                self.addresses.on_round_done(link, cx);
-                self.search.on_round_done(link, cx);
-                self.repairs.on_round_done(link.id);
-                self.pauses.on_round_ended(link.id);
-                self.freshness.on_contact(link, cx.now);
-                self.receipts.on_round_done(link, cx);
-                self.siblings.on_round_done(link, cx);
-                self.read_ring(true)?;
-            }
-            Sign::Backlog(age) => {
-                let is_new = self.freshness.on_backlog(link, age);
-                if is_new {
-                    self.turn_at = self.now;
+                let oldest = || self.freshness.oldest_from(link, cx);
+                if self.fetches.on_round_message(id, rest, oldest, cx.now) {
+                    self.freshness.on_fetched();
+                }
+                if rest == Rest::Declined {
+                    self.search.on_declined();
                 }
             }
-            Sign::RoundCut => {
-                self.repairs.on_round_cut(link, cx.now);
-                self.freshness.on_contact(link, cx.now);
+            Sign::Download => self.search.on_download(link, cx),
+            Sign::Established => {
+                self.discovery.on_established(link, cx);
+                self.search.on_established(link, cx);
             }
+            Sign::RoundEnded(end) => {
+                self.addresses.on_round_ended(link, cx);
+                self.fetches.on_round_ended(id, end, cx.now);
+                if end.has_offered_all {
+                    self.receipts.on_offered(link, cx);
+                }
+                if end.has_got_all {
+                    self.search.on_round_done(link, cx);
+                    self.siblings.on_round_done(link, cx);
+                    self.read_ring(true)?;
+                }
+            }
+            Sign::Lag(lag) if lag > self.freshness.told_lag() => self.turn_at = self.now,
             Sign::Control(control, before) => match control {
                 Control::Relay(direct) => self.layout.on_request(link, direct.as_deref(), cx.now),
                 Control::Notice(notice) => {
@@ -515,15 +512,9 @@ impl Engine {
     /// Passes on the changes that a peer or the ring has brought.
     fn on_arrival(&mut self, arrival: Arrival) -> Result<(), Error> {
         self.pushes.on_arrival(arrival.source, self.layout.routes());
-        self.pauses.on_arrival(arrival, self.now);
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
-        if !arrival.is_by_round
-            && let Some(link) = arrival.link.and_then(|id| self.links.get(id))
-        {
-            self.freshness.on_contact(link, self.now);
-        }
         self.rounds.on_change();
         self.membership.on_change(self.now)
     }
@@ -544,13 +535,10 @@ impl Engine {
             Command::Act(action) => self.actions.push_back(action),
             Command::Ping(id) => self.links.ping(id, now),
             Command::Send(id, control) => self.links.send(id, control),
-            // A new route can skip earlier changes: another route or a round delivers them.
-            Command::Route(id) => self.links.route(id, !self.receipts.is_asking(id))?,
+            Command::Route(id) => self.route(id)?,
             Command::Confirm(id, position) => self.links.confirm(id, position)?,
             Command::Hold(id, hold) => self.links.hold(id, hold),
             Command::Release(id, hold) => self.links.release(id, hold, now)?,
-            Command::Pause(id) => self.links.pause(id),
-            Command::Resume(id) => self.links.resume(id),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
             Command::ProbeLink(id) => {
@@ -568,7 +556,6 @@ impl Engine {
                 self.ask_for_round(id, Urgency::Early, Weight::Light)
             }
             Command::Round(id, urgency) => self.ask_for_round(id, urgency, Weight::Full),
-            Command::Repair(id) => self.ask_for_round(id, Urgency::Paced, Weight::Medium),
             Command::Redial(address) => {
                 if self.discovery.redial(address, needs!(self), cx) {
                     self.links.call(address, PROBE, now);
@@ -592,12 +579,24 @@ impl Engine {
         Ok(())
     }
 
+    /// Starts to push along a new route.
+    fn route(&mut self, id: LinkId) -> Result<(), Error> {
+        // No peer has the writes of a new node, and they must not wait for its download.
+        let is_new = !self.search.phase().is_settled()
+            && !self.pushes.has_started_early
+            && self.links.get(id).is_some_and(Link::is_outbound);
+        let starts_early = self.links.start_pushes(id, is_new)?;
+        self.pushes.has_started_early |= starts_early;
+        // A route can skip earlier changes if another route or a round delivers them.
+        self.links.route(id, !starts_early && !self.receipts.is_asking(id))
+    }
+
     /// Only the end that has opened a connection starts its rounds. The other one asks for them.
     fn ask_for_round(&mut self, id: LinkId, urgency: Urgency, weight: Weight) {
         if self.links.get(id).is_some_and(Link::is_outbound) {
             self.rounds.request(id, urgency, weight);
         } else {
-            self.links.ask_for_round(id, weight);
+            self.links.ask_for_round(id);
         }
     }
 
@@ -607,8 +606,7 @@ impl Engine {
     /// | Step | Why it stands here |
     /// |---|---|
     /// | `expire_links` | No later step may count on a connection that has timed out. |
-    /// | `share_lag` | A backlog explains late answers, and holds repairs back. |
-    /// | `resume_rounds` | A round must not wait for the backlog of a connection that has closed. |
+    /// | `share_lag` | A backlog explains late answers, and holds fetches back. |
     /// | `follow_members` | It judges members by the closed links. Later steps read its roster. |
     /// | `tick` | It finds spare connections and problems, by that roster. |
     /// | `choose_routes` | The routes must avoid the members that have just failed. |
@@ -624,7 +622,6 @@ impl Engine {
     fn turn(&mut self, wall: Duration) -> Result<(), Error> {
         self.expire_links()?;
         self.share_lag();
-        self.resume_rounds()?;
         self.follow_members()?;
         if self.tick_at <= self.now {
             self.tick(wall)?;
@@ -660,20 +657,14 @@ impl Engine {
         self.dispatch()
     }
 
-    /// Tells the peers for how long changes have been on their way to this node.
+    /// Tells the peers for how long changes have been on their way, and starts a fetch if none is.
     fn share_lag(&mut self) {
-        let relay = self.layout.relay_link().and_then(|id| self.links.get(id));
-        self.freshness.poll(relay, &self.links, self.now);
-        self.links.tell_lag(self.freshness.rounded_lag());
-    }
-
-    /// Resumes the rounds that have paused for long enough. Their rivals can come through the ring.
-    fn resume_rounds(&mut self) -> Result<(), Error> {
-        if self.pauses.has_race() {
-            self.read_ring(false)?;
-        }
-        self.pauses.poll(&self.layout, context!(self));
-        Ok(())
+        let cx = context!(self);
+        self.freshness.poll(&self.fetches, cx);
+        let lag = self.freshness.told_lag();
+        self.fetches.poll(lag > BACKLOG, cx);
+        let upstream = |link: &Link| self.freshness.upstream(link, &self.layout);
+        self.links.tell_lag(lag, self.freshness.cut_off_at(), upstream);
     }
 
     /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
@@ -753,18 +744,13 @@ impl Engine {
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
-        self.pauses.on_tick(cx);
         self.pushes.on_tick(routes);
-        self.freshness.on_tick();
+        self.freshness.on_tick(&self.liveness, cx);
         // A node that has departed leaves the ring, which is no problem.
         let is_closing = self.closing.has_begun();
         let ring = if is_closing { None } else { self.siblings.problem(&self.layout, cx) };
-        self.problems.on_tick(&self.liveness, &self.freshness, ring, cx);
+        self.problems.on_tick(&self.liveness, freshness::slow_link(&self.fetches, cx), ring, cx);
         self.identity.on_tick(cx)?;
-        let is_lagging = self.freshness.rounded_lag() > BACKLOG;
-        if let Some((id, weight)) = self.repairs.next(&self.links, is_lagging, self.now) {
-            self.ask_for_round(id, Urgency::Paced, weight);
-        }
         self.dispatch()
     }
 
@@ -774,7 +760,10 @@ impl Engine {
         self.pushes.owed(self.layout.routes()).into_iter().try_for_each(|peer| self.push(peer))?;
         self.layout.poll(context!(self));
         self.siblings.follow(&self.layout, &*context!(self));
-        self.host.lock().write(|host| self.layout.routes().set_last_stops(host))?;
+        // A starting node records all changes, because its first route can come after them.
+        if self.search.phase().is_settled() {
+            self.host.lock().write(|host| self.layout.routes().set_last_stops(host))?;
+        }
         self.dispatch()
     }
 
@@ -810,15 +799,18 @@ impl Engine {
 
     /// Sends what waits on a connection.
     fn transmit(&mut self, id: LinkId) -> Result<(), Error> {
-        let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
-        let had_backlog = self.links.get(id).is_some_and(Link::has_more);
+        let source = self.fetches.source(&self.links);
+        let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing, source);
+        // The routes carry a new backlog too. But a peer that has just left them relies on the rest
+        // of its pushes.
+        let drops_backlog = self.links.get(id).is_some_and(|link| {
+            !link.has_more() && link.short.is_some_and(|peer| !self.layout.uses(peer))
+        });
         if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
             self.pushes.on_rest(peer, &filter, self.now);
-            // The routes carry a new backlog too, and a round gives way to them. But a peer that
-            // has just left the routes relies on the rest of its pushes.
-            if !had_backlog && !self.layout.uses(peer) {
-                self.links.drop_backlog(id)?;
-            }
+        }
+        if drops_backlog {
+            self.links.drop_backlog(id)?;
         }
         self.dispatch()
     }

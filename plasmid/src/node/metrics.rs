@@ -85,7 +85,7 @@ const METRICS: &[Metric] = &[
     },
     Metric {
         name: "behind_seconds",
-        help: "How old this node's state may be, by its slow links and its last news of a member.",
+        help: "The age of the oldest change that this node may lack.",
         series: &[series("behind_seconds", |s| s.engine.behind.as_secs())],
     },
     Metric {

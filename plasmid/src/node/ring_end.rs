@@ -17,7 +17,6 @@ use crate::lock::{Lock, SiblingRing};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::ring::Ring;
 use crate::sys::{Bell, Pipe, Sleep};
-use crate::wait::bulk::Bulk;
 
 /// A pull releases the host's lock after about this many bytes.
 const BYTES_PER_LOCK: usize = 16 << 10;
@@ -51,7 +50,6 @@ pub(crate) struct Pulled {
     pub(crate) bytes: usize,
     /// For each node that has pushed shared keys, `shared_change_count` after its last such push.
     pub(crate) sources: BTreeMap<Vec<u8>, u64>,
-    pub(crate) bulk: Option<Bulk>,
     /// Whether this node lacks some change that was in the ring.
     pub(crate) needs_round: bool,
 }
@@ -202,11 +200,6 @@ fn apply<'a>(
                 let message = terms.decode(&plain);
                 if !message.as_ref().is_ok_and(|message| Fanout::apply(host, message)) {
                     failed.push(push);
-                }
-                if let Ok(message) = &message
-                    && let Some(bulk) = Bulk::of(message, push.len())
-                {
-                    pulled.bulk = Some(bulk.after(pulled.bulk));
                 }
                 if let (Ok(message), after) = (&message, host.shared_change_count())
                     && after != before

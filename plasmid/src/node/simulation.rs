@@ -21,6 +21,7 @@ mod fault_tests;
 mod faults;
 mod fleet;
 mod gateway_tests;
+mod lag_tests;
 mod layout_tests;
 mod life_tests;
 mod liveness_tests;

@@ -16,7 +16,6 @@ use plasmid_core::wire::{Acked, Message, ShortId};
 use crate::error::Error;
 use crate::host::Host;
 use crate::receipts::{Position, Refused};
-use crate::wait::bulk::Bulk;
 
 /// What one end of a stream knows about its peer.
 #[derive(Debug, Default)]
@@ -24,9 +23,7 @@ pub(crate) struct Delivery {
     peer: Option<Vec<u8>>,
     /// The peer's *generation* in its last message. That number orders the runs of one id.
     pub(crate) peer_generation: u64,
-    /// Whether this host's last answer in a round contains updates.
-    pub(crate) answers_with_updates: bool,
-    /// The length of that answer before it is compressed, or 0 if the round has ended with it.
+    /// The uncompressed length of this host's last answer, or 0 if that has ended its round.
     pub(crate) answer_len: usize,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
@@ -39,12 +36,13 @@ pub(crate) struct Delivery {
     pub(crate) is_pulled: bool,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     pub(crate) sends: bool,
+    /// Whether the peer has declined the last round that was not cut. It then asks for the next.
+    pub(crate) is_declined: bool,
     current: Option<Round>,
     /// The last complete round, if the peer lacked something in it.
     undecided: Option<Round>,
     /// The last position that this stream has entered into the peer's receipt.
     pub(crate) decided: Position,
-    pub(crate) arrivals: Arrivals,
     /// Whether this host has skipped a write of the peer since the last round, and in that round.
     has_skipped_now: bool,
     has_skipped_before: bool,
@@ -54,38 +52,8 @@ pub(crate) struct Delivery {
 struct Round {
     start: Position,
     lacks: Lacks,
-}
-
-/// What the messages on a stream have brought since the node last looked.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Arrivals {
-    pub(crate) has_message: bool,
-    pub(crate) has_news: bool,
-    /// The same two, without the pushes: the messages with changes outside of any round.
-    pub(crate) has_round_message: bool,
-    pub(crate) has_round_news: bool,
-    /// Whether a message of a round is a *part*: its sender has more updates, or a longer digest.
-    pub(crate) has_part: bool,
-    /// Whether a message of a round has omitted updates that this host lacks.
-    pub(crate) has_omitted: bool,
-    pub(crate) bulk: Option<Bulk>,
-    /// Whether either end has cut a round short.
-    pub(crate) is_cut: bool,
-    /// Whether the bytes so far end within a message.
-    #[cfg(feature = "node")]
-    pub(crate) is_within_message: bool,
-}
-
-impl Arrivals {
-    const fn add(&mut self, answer: &Answer) {
-        let is_push = answer.is_for_push();
-        let is_news = answer.is_for_news();
-        self.has_message = true;
-        self.has_news |= is_news;
-        self.has_round_message |= !is_push || answer.is_cut();
-        self.has_round_news |= !is_push && is_news;
-        self.is_cut |= answer.is_cut();
-    }
+    /// Whether the peer has declined the rest of the updates. The round then proves nothing.
+    is_declined: bool,
 }
 
 impl Delivery {
@@ -108,26 +76,6 @@ impl Delivery {
         self.held_generation = self.held_generation.or(held);
     }
 
-    /// Records what a message of `len` bytes shows of a long transfer.
-    pub(crate) fn note_transfer(&mut self, message: &Message<'_>, len: usize) {
-        if let Some(bulk) = Bulk::of(message, len) {
-            self.arrivals.bulk = Some(bulk.after(self.arrivals.bulk));
-        }
-        self.arrivals.has_omitted |= message.more.is_some_and(|more| more.left > 0);
-        self.arrivals.has_part |= message.more.is_some_and(|more| more.from.is_some());
-    }
-
-    /// Records any message, given this host's answer to it.
-    pub(crate) const fn note_arrival(&mut self, answer: &Answer) {
-        self.arrivals.add(answer);
-        if !answer.is_for_push() {
-            self.answers_with_updates = answer.has_updates();
-            let goes_on = answer.asks() && !answer.is_cut();
-            self.answer_len = if goes_on { answer.plain_len() } else { 0 };
-        }
-        self.has_skipped_now |= answer.has_skipped_peer();
-    }
-
     /// Whether the peer must be told that this host has lately skipped a write of it.
     pub(crate) const fn has_skipped(&self) -> bool {
         self.has_skipped_now || self.has_skipped_before
@@ -148,13 +96,27 @@ impl Delivery {
         self.current.get_or_insert(Round { start, ..Round::default() });
     }
 
-    /// Forgets the round in progress, which has ended before it has offered everything.
-    pub(crate) fn on_cut(&mut self) {
-        self.current = None;
+    /// Records a message, given this host's answer to it. The host was at `position` before.
+    pub(crate) fn on_message(
+        &mut self,
+        host: &Host,
+        position: Position,
+        answer: &mut Answer,
+    ) -> Result<(), Error> {
+        self.has_skipped_now |= answer.has_skipped_peer();
+        if answer.is_cut() {
+            self.current = None;
+            self.answer_len = 0;
+        } else if !answer.is_for_push() {
+            // Only rounds show what the peer holds. A push answers no message of this host.
+            self.start_round(position);
+            self.on_round_message(host, answer)?;
+        }
+        Ok(())
     }
 
-    /// Records a message of a round, given this host's answer to it.
-    pub(crate) fn on_message(&mut self, host: &Host, answer: &mut Answer) -> Result<(), Error> {
+    fn on_round_message(&mut self, host: &Host, answer: &mut Answer) -> Result<(), Error> {
+        self.answer_len = if answer.asks() { answer.plain_len() } else { 0 };
         self.sends &= !answer.is_for_read_only_peer();
         self.has_same_id |= answer.is_for_twin();
         self.shown_generation = answer.shown_generation();
@@ -163,6 +125,7 @@ impl Delivery {
         {
             round.lacks.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
             round.lacks.note_skips(answer);
+            round.is_declined |= answer.is_declined();
         }
         if answer.asks() {
             // The round goes on.
@@ -170,6 +133,10 @@ impl Delivery {
         }
         self.has_skipped_before = std::mem::take(&mut self.has_skipped_now);
         let Some(round) = self.current.take() else { return Ok(()) };
+        self.is_declined = round.is_declined;
+        if self.is_declined {
+            return Ok(());
+        }
         if round.lacks.listed().is_empty() {
             self.undecided = None;
             return self.decide(host, round.start, &[]);
@@ -255,7 +222,7 @@ mod tests {
             exchange.receive(&stream.transmit(usize::MAX)?)?;
             stream.receive(&exchange.transmit(usize::MAX)?)?;
             listed.push(
-                exchange.delivery.current.as_ref().expect("a long round").lacks.listed().len(),
+                exchange.end.delivery.current.as_ref().expect("a long round").lacks.listed().len(),
             );
         }
         assert_eq!(listed[1..], [listed[0] + 1; 3]);

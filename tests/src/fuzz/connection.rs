@@ -66,8 +66,8 @@ impl Connection {
 
     fn pusher(&mut self) -> Option<&mut Pusher> {
         match &mut self.end {
-            End::Initiator(stream) => stream.pusher(),
-            End::Responder(exchange) => exchange.pusher(),
+            End::Initiator(stream) => stream.end().pusher_mut(),
+            End::Responder(exchange) => exchange.end().pusher_mut(),
         }
     }
 
@@ -87,10 +87,10 @@ impl Connection {
     }
 
     /// The number of rounds that either end has cut short.
-    pub fn cut_rounds(&self) -> u64 {
-        match &self.end {
-            End::Initiator(stream) => stream.cut_rounds(),
-            End::Responder(exchange) => exchange.cut_rounds(),
+    pub fn cut_rounds(&mut self) -> u64 {
+        match &mut self.end {
+            End::Initiator(stream) => stream.end().cut_rounds(),
+            End::Responder(exchange) => exchange.end().cut_rounds(),
         }
     }
 
@@ -113,11 +113,11 @@ impl Connection {
         match &mut self.end {
             End::Initiator(stream) => {
                 stream.gossip();
-                stream.push_along(host, |_| true);
+                stream.end().push(host, |_| true);
                 stream.transmit(host, usize::MAX)
             }
             End::Responder(exchange) => {
-                exchange.push_along(host, |_| true);
+                exchange.end().push(host, |_| true);
                 exchange.transmit(usize::MAX)
             }
         }

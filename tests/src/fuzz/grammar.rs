@@ -131,7 +131,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 26] = [
+        let lenient: [(u64, bool, u8, Rule); 28] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -157,6 +157,10 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::SKIPPED, !is_push, 16, |it| it.pick.bytes(2)),
             (tag::BEHIND, is_push, 8, |it| varint(it.number(1, MAX_VARINT))),
             (tag::DEADLINES, true, 4, Self::deadlines),
+            (tag::FLOW, is_push, 8, |it| {
+                [(); 4].map(|()| varint(it.number(1, MAX_VARINT))).concat()
+            }),
+            (tag::DECLINED, !is_push, 16, |it| it.pick.bytes(2)),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -538,7 +542,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     fn features(&mut self) -> Vec<u8> {
-        vec![if self.chance(4) { self.pick.u8(..32) } else { 5 }]
+        vec![if self.chance(4) { self.pick.u8(..64) } else { 5 }]
     }
 
     fn push_flags(&mut self) -> Vec<u8> {

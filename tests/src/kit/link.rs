@@ -64,7 +64,11 @@ impl<H: BorrowMut<Host>> Link<H> {
 
     /// The pusher of an end that has enabled pushes.
     pub fn pusher(&mut self, end: usize) -> &mut Pusher {
-        let pusher = if end == A { self.stream.pusher() } else { self.exchange.pusher() };
+        let pusher = if end == A {
+            self.stream.end().pusher_mut()
+        } else {
+            self.exchange.end().pusher_mut()
+        };
         pusher.expect("pushes are enabled")
     }
 

@@ -1,6 +1,6 @@
 //! Byte streams between hosts, and the loss of their pushes.
 
-use plasmid_core::internal::{Applied, StreamTerms};
+use plasmid_core::internal::{Applied, Endpoint, StreamTerms};
 use plasmid_core::wire::{cluster_hash, short_id};
 use plasmid_core::{Answer, Error, Exchange, Host, Mode, Rounds, Stream};
 
@@ -81,13 +81,13 @@ impl World {
         self.machines[hosts[end]].host.change(|host| match (end, relays[end]) {
             (0, false) => stream.push(host),
             (0, true) => {
-                stream.push_along(host, |source| source.host != peer);
-                if stream.pusher().is_some_and(|pusher| pusher.take_need_for_round()) {
+                stream.end().push(host, |source| source.host != peer);
+                if stream.end().pusher_mut().is_some_and(|pusher| pusher.take_need_for_round()) {
                     stream.gossip();
                 }
             }
             (_, false) => exchange.push(host),
-            (_, true) => exchange.push_along(host, |source| source.host != peer),
+            (_, true) => exchange.end().push(host, |source| source.host != peer),
         });
     }
 
@@ -108,7 +108,7 @@ impl World {
             flip_bit(&mut self.rng, &mut request);
         }
         // A push that is queued before the request arrives crosses that request.
-        if connection.exchange.pusher().is_some() && self.rng.bool() {
+        if connection.exchange.end().pusher_mut().is_some() && self.rng.bool() {
             self.push(connection, 1);
         }
         let loses_pushes = loss > 0 && self.rng.u8(..100) < loss;
@@ -120,7 +120,7 @@ impl World {
             let again = arrivals.receive(self, connection, 1, b"");
             assert!(again == at_responder && response.is_empty(), "a stream survives an error");
         }
-        if connection.exchange.pusher().is_some() {
+        if connection.exchange.end().pusher_mut().is_some() {
             // A push can make the responder take a new generation, which its answer to a Syn then
             // shows. The checkers must learn of that generation before the initiator has a copy.
             [a, b].into_iter().for_each(|at| self.report(at, Event::Streamed(&[], max)));
@@ -187,9 +187,15 @@ impl Machine {
     fn transmit(&mut self, stream: &mut Stream, max: usize) -> Vec<u8> {
         self.host.change(|host| match self.spec.is_staged {
             false => stream.transmit(host, max),
-            true => stream
-                .transmit_with(max, |terms| staged_syn(host.view().stream_terms(terms), host))
-                .expect("creating a Syn cannot fail"),
+            true => {
+                if max > 0
+                    && let Some(terms) = stream.end().due_round()
+                {
+                    let syn = staged_syn(host.view().stream_terms(terms), host);
+                    stream.end().start_round(&syn.expect("creating a Syn cannot fail"));
+                }
+                stream.end().transmit(max)
+            }
         })
     }
 }
@@ -213,9 +219,22 @@ impl Arrivals {
         host.change(|host| match (end, spec.is_staged || self.loses_pushes) {
             (0, false) => stream.receive(host, bytes),
             (_, false) => exchange.receive(host, bytes),
-            (0, true) => stream.receive_with(bytes, |it, terms| self.stage(host, it, terms)),
-            (_, true) => exchange.receive_with(bytes, |it, terms| self.stage(host, it, terms)),
+            (0, true) => self.stage_all(host, stream.end(), bytes),
+            (_, true) => self.stage_all(host, exchange.end(), bytes),
         })
+    }
+
+    fn stage_all(
+        &mut self,
+        host: &mut Host,
+        end: &mut Endpoint,
+        mut bytes: &[u8],
+    ) -> Result<(), Error> {
+        while let Some((message, terms)) = end.next_message(&mut bytes)? {
+            let answer = self.stage(host, &message, terms).map_err(|it| end.fail(it))?;
+            end.on_answer(answer)?;
+        }
+        Ok(())
     }
 
     fn stage(

@@ -87,7 +87,10 @@ fn a_new_process_asks_for_a_second_round_to_get_the_ledger() {
         link.stream.gossip();
         link.send(A);
         link.send(B);
-        assert_eq!(link.stream.pusher().expect("pushes").take_need_for_round(), is_needed);
+        assert_eq!(
+            link.stream.end().pusher_mut().expect("pushes").take_need_for_round(),
+            is_needed
+        );
     }
 }
 

@@ -58,7 +58,7 @@ fn tell(link: &mut Link, origin: &mut Host) {
 
 /// Delivers one push of the relay, and returns the ids and shared keys in it.
 fn relay(link: &mut Link, wants: impl Fn(u64) -> bool) -> Vec<String> {
-    link.exchange.push_along(&mut link.hosts[B], |source| wants(source.host));
+    link.exchange.end().push(&mut link.hosts[B], |source| wants(source.host));
     let bytes = link.exchange.transmit(usize::MAX);
     link.receive(A, &bytes);
     let messages = frames(&bytes).into_iter().map(|frame| Message::decode(frame).expect("valid"));
@@ -151,7 +151,7 @@ fn a_large_relayed_change_takes_a_round() {
 fn push_along_leaves_the_need_for_a_round_to_the_initiator() {
     let mut link = Link::agreed();
     link.hosts[A].renew().expect("a new generation");
-    link.stream.push_along(&mut link.hosts[A], |_| true);
+    link.stream.end().push(&mut link.hosts[A], |_| true);
     assert_eq!(link.stream.transmit(&mut link.hosts[A], usize::MAX), b"");
     let pusher = link.pusher(A);
     assert!(pusher.take_need_for_round() && !pusher.take_need_for_round());

@@ -195,7 +195,7 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
 /// gossipers show those of `swept`, `call`, `stage`, `failed` and `channels`, and the tests of
 /// messages those of `ages`. The tests of `wait_seen` show that of `skipped`, and those of pushes
-/// that of `behind`. The tests of lifetimes show that of `deadlines`.
+/// those of `behind`, `flow` and `declined`. The tests of lifetimes show that of `deadlines`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);

@@ -86,7 +86,7 @@ impl Subscription {
         loop {
             // Send queued bytes first (the inner `transmit`), then handle requests, and only then
             // send new changes (the outer one). Otherwise a busy publisher would starve requests.
-            let queued = self.exchange.exchange.transmit(MAX_CHUNK_BYTES);
+            let queued = self.exchange.end.endpoint.transmit(MAX_CHUNK_BYTES);
             if !queued.is_empty() {
                 return Ok(queued);
             }

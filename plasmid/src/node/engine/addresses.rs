@@ -66,7 +66,7 @@ impl Addresses {
 
     /// Learns the node's first address. For an inbound connection, only a complete round of gossip
     /// proves that members can reach its local address.
-    pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
+    pub(super) fn on_round_ended(&mut self, link: &Link, cx: &mut Context) {
         if link.member().is_some() && self.own.learned().next().is_none() {
             self.learn(link.ends.local.ip(), cx);
         }

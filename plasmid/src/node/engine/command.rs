@@ -50,11 +50,6 @@ pub(crate) enum Command {
         is_late: bool,
     },
     Round(LinkId, Urgency),
-    /// Find out whether pushes were lost on this connection, and fetch them.
-    Repair(LinkId),
-    /// Keep back the next message of the round on this connection, until `Resume`.
-    Pause(LinkId),
-    Resume(LinkId),
     /// Give this peer the next write first.
     Prefer(ShortId),
     Ring(RingStep),

@@ -351,8 +351,8 @@ impl Discovery {
     }
 
     /// Records the first round on a connection that this node has opened.
-    pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
-        if !link.is_outbound() || link.rounds() != 1 {
+    pub(super) fn on_established(&mut self, link: &Link, cx: &Context) {
+        if !link.is_outbound() {
             return;
         }
         // Mark other connections to this peer as spare. The newest is the least likely to be dead.
@@ -366,7 +366,9 @@ impl Discovery {
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
         let Some(needed_at) = self.needed_at.remove(&link.id) else { return };
         let address = link.address;
-        let has_answered = link.rounds() > 0;
+        // A node that refuses this one sends nothing.
+        let has_broken_off = reason == CloseReason::Disconnected && link.received.is_some();
+        let has_answered = link.rounds() > 0 || has_broken_off;
         match reason {
             CloseReason::Parted { is_full: false, .. } if needed_at.is_none() => return,
             CloseReason::Parted { is_spare, .. } => {
@@ -426,7 +428,9 @@ impl Discovery {
             cx.ask(Command::Act(Action::LookUp(seed)));
         }
         let spare = self.needed_at.iter().filter(|(_, at)| at.is_none());
-        let is_busy = |it: &Link| it.is_in_round() || it.has_more() || it.is_receiving();
+        let is_busy = |it: &Link| {
+            it.is_in_round() || it.has_backlog() || it.oldest_incoming(cx.now).is_some()
+        };
         let idle = spare.filter_map(|(id, _)| cx.links.get(*id)).filter(|it| !is_busy(it));
         let reason = CloseReason::Parted { is_full: false, is_spare: true };
         cx.out.extend(idle.map(|link| Command::Close(link.id, reason)));

@@ -1,95 +1,149 @@
-//! Estimates how old this node's state may be, and notices the links that are too slow.
+//! Works out how old this node's state may be, and notices the links that are too slow.
 //!
-//! A *backlog* consists of changes that wait for a connection: the peer says that it has more, or a
-//! long message or round arrives bit by bit. A node's *lag* is the age of the oldest backlog for
-//! it, or else the lag of its *relay*, the peer that forwards the changes of others to it.
+//! A node's *lag* is the age of the oldest change that is on its way to it, on any connection. It
+//! tells all peers that lag, and adds it to the lag of the changes that it passes on.
+//!
+//! A node cannot tell whether other machines have failed, or whether it is *cut off* from them. It
+//! assumes the latter if it has lost at least half of all machines at once.
 
-use std::mem::take;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid_core::internal::Warning;
+use plasmid_core::MemberState;
+use plasmid_core::internal::{Source, Warning};
 
-use crate::node::engine::links::Links;
+use crate::node::engine::context::Context;
+use crate::node::engine::fetches::Fetches;
+use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::lag::Written;
 use crate::node::engine::links::link::Link;
-use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::times::{GIVE_UP, LAG_STEP, QUEUED, TOO_SLOW};
+use crate::node::engine::liveness::Liveness;
+use crate::node::engine::times::{
+    AT_ONCE, LAG_MEMORY, LAG_STEP, MAX_PATIENCE, QUEUED, REPAIR_DELAY, TOO_SLOW,
+};
 
 #[derive(Debug, Default)]
 pub(super) struct Freshness {
-    /// The last time at which a member has compared its state with this node's, or pushed changes.
-    contact_at: Duration,
-    /// The oldest backlog that has arrived in this tick, and in the one before.
-    current: Oldest,
-    previous: Oldest,
-    /// The lag that the relay has told.
-    inherited: Duration,
-}
-
-#[derive(Debug, Default)]
-struct Oldest {
-    age: Duration,
-    sender: Vec<u8>,
+    /// The peers from which changes are on their way, each with the oldest one.
+    sources: Vec<(Source, Written)>,
+    /// The lag, rounded up.
+    told_lag: Duration,
+    /// The oldest change of each recent backlog, and the last time at which that was seen.
+    backlogs: BTreeMap<LinkId, (Written, Duration)>,
+    /// The oldest change that this node may lack, although it is not known to be on its way.
+    missed: Option<Written>,
+    /// The last time at which each other machine had a live member.
+    alive_at: BTreeMap<u128, Written>,
+    cut_off_at: Option<Written>,
 }
 
 impl Freshness {
-    /// How old this node's state may be. If the node knows no member, only its lag counts.
-    pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
-        if roster.members().is_empty() {
-            return self.lag();
-        }
-        self.lag().max(now.saturating_sub(self.contact_at))
+    /// How old this node's state may be.
+    pub(super) fn behind(&self, now: Duration) -> Duration {
+        self.oldest().map_or(Duration::ZERO, |written| written.age(now))
+    }
+
+    fn oldest(&self) -> Option<Written> {
+        let arriving = self.sources.iter().map(|(_, written)| *written);
+        arriving.chain(self.missed).chain(self.cut_off_at).min()
+    }
+
+    pub(super) const fn cut_off_at(&self) -> Option<Written> {
+        self.cut_off_at
     }
 
     /// The lag that the peers are told.
-    pub(super) fn rounded_lag(&self) -> Duration {
-        LAG_STEP * self.lag().div_duration_f64(LAG_STEP).ceil() as u32
+    pub(super) const fn told_lag(&self) -> Duration {
+        self.told_lag
     }
 
-    fn lag(&self) -> Duration {
-        self.current.age.max(self.previous.age).max(self.inherited)
+    /// The oldest change that this node may lack, if some that are on their way will go on to the
+    /// peer of `link`.
+    pub(super) fn upstream(&self, link: &Link, layout: &Layout) -> Option<Written> {
+        let peer = link.short?;
+        let routes = layout.routes();
+        let sources = self.sources.iter().filter(|(source, _)| routes.passes_lag(*source, peer));
+        let oldest = sources.map(|(_, written)| *written).min()?;
+        // What this node has missed only goes down the tree, so it cannot come back.
+        let missed = self.missed.filter(|_| routes.is_below(peer));
+        let is_carrier = layout.carrier(peer) == Some(link.id);
+        is_carrier.then(|| missed.map_or(oldest, |missed| missed.min(oldest)))
     }
 
-    /// Explains the problem, if the changes of a peer have waited for their link for too long.
-    pub(super) fn problem(&self) -> Option<Warning> {
-        if self.previous.age < TOO_SLOW {
-            return None;
-        }
-        Some(Warning::SlowLink { peer: self.previous.sender.to_vec() })
+    /// The oldest change that a round on `link` can bring. Its peer may return after a partition.
+    pub(super) fn oldest_from(&self, link: &Link, cx: &Context) -> Written {
+        let member = link.tag().and_then(|tag| cx.roster.get(tag)).filter(|it| !it.is_up());
+        let alive_at = member.and_then(|it| self.alive_at.get(&it.position.machine()).copied());
+        self.oldest().into_iter().chain(alive_at).fold(Written::at(cx.now), Ord::min)
     }
 
-    /// Records that a round has ended on `link`, or that a push has brought changes.
-    pub(super) fn on_contact(&mut self, link: &Link, now: Duration) {
-        if link.member().is_some() {
-            self.contact_at = now;
-        }
+    /// Forgets the earlier backlogs, because a fetch has brought what was left of them.
+    pub(super) fn on_fetched(&mut self) {
+        self.backlogs.clear();
     }
 
-    /// Records that bytes of a backlog with this `age` have arrived. Returns whether that raises
-    /// the rounded lag.
-    pub(super) fn on_backlog(&mut self, link: &Link, age: Duration) -> bool {
-        let before = self.rounded_lag();
-        if age > self.current.age {
-            self.current.age = age;
-            link.peer().unwrap_or_default().clone_into(&mut self.current.sender);
-        }
-        self.rounded_lag() > before
-    }
-
-    /// Takes over the lag of the relay, and counts the backlogs that have stalled. On a full link,
-    /// TCP can wait for seconds. So these count until their connections would be given up.
-    pub(super) fn poll(&mut self, relay: Option<&Link>, links: &Links, now: Duration) {
-        let lag_ms = relay.map_or(0, |link| link.peer_backlog().lag_ms);
-        self.inherited = Duration::from_millis(lag_ms);
-        for link in links.iter().filter(|link| link.is_receiving()) {
-            let is_alive = link.received.is_some_and(|it| now < it.last_at + GIVE_UP);
-            let age = link.transfer_age(now);
-            if is_alive && link.peer().is_some() && age >= QUEUED {
-                self.on_backlog(link, age);
+    /// Reads the lags of all connections.
+    pub(super) fn poll(&mut self, fetches: &Fetches, cx: &Context) {
+        self.sources.clear();
+        for link in cx.links.iter().filter(|link| link.peer().is_some()) {
+            let pushed = link.oldest_incoming(cx.now).filter(|it| it.age(cx.now) >= QUEUED);
+            let fetched = fetches.oldest_arriving(link, cx.now);
+            let Some(oldest) = pushed.into_iter().chain(fetched).min() else { continue };
+            let source =
+                Source { host: link.short.unwrap_or_default(), is_push: fetched.is_none() };
+            self.sources.push((source, oldest));
+            if oldest.age(cx.now) >= REPAIR_DELAY {
+                self.backlogs.insert(link.id, (oldest, cx.now));
             }
         }
+        let lag = self.sources.iter().map(|(_, it)| it.age(cx.now)).max().unwrap_or_default();
+        self.told_lag = LAG_STEP * lag.div_duration_f64(LAG_STEP).ceil() as u32;
+
+        // On a slow link, the round that finds the rest of a backlog can take a while.
+        let is_comparing = || cx.links.iter().any(|it| it.is_in_round() && !it.ends.is_local());
+        self.backlogs.retain(|_, (_, seen_at)| {
+            cx.now < *seen_at + LAG_MEMORY || cx.now < *seen_at + TOO_SLOW && is_comparing()
+        });
+        let ended = self.backlogs.values().filter(|(_, seen_at)| *seen_at < cx.now);
+        self.missed = ended.map(|(written, _)| *written).chain(fetches.oldest_lacking()).min();
     }
 
-    pub(super) fn on_tick(&mut self) {
-        self.previous = take(&mut self.current);
+    /// Finds out whether this node is cut off.
+    pub(super) fn on_tick(&mut self, liveness: &Liveness, cx: &Context) {
+        let now = Written::at(cx.now);
+        let before = std::mem::take(&mut self.alive_at);
+        // A new node has never seen the lost machines alive, so it asks its peers.
+        let told = cx.links.iter().filter_map(|link| link.cut_off_at(cx.now)).min();
+        for member in cx.roster.members().iter().filter(|it| !it.is_sibling) {
+            let machine = member.position.machine();
+            let at = match member.state {
+                MemberState::Stopped => None,
+                MemberState::Alive if !liveness.suspects(member.tag) => Some(now),
+                _ => before.get(&machine).copied().or(told),
+            };
+            if let Some(at) = at.max(self.alive_at.get(&machine).copied()) {
+                self.alive_at.insert(machine, at);
+            }
+        }
+        let mut lost = Vec::from_iter(self.alive_at.values().copied().filter(|at| *at < now));
+        lost.sort_unstable();
+        // This node's own machine is alive too.
+        let alive = self.alive_at.len() - lost.len() + 1;
+        let at_once = lost.windows(alive).rfind(|it| it[alive - 1].before(AT_ONCE) < it[0]);
+        // A suspicion begins after a silence, a ping, and as much silence again.
+        self.cut_off_at = at_once.map(|times| times[0].before(2 * MAX_PATIENCE));
     }
+}
+
+/// Explains the problem, if the changes of a peer have waited for their link for too long.
+pub(super) fn slow_link(fetches: &Fetches, cx: &Context) -> Option<Warning> {
+    let is_long_ago = |at: Duration| at.max(cx.health.local().resumed_at) + TOO_SLOW <= cx.now;
+    let is_slow = |link: &&Link| {
+        let is_old = link.oldest_incoming(cx.now).is_some_and(|it| it.age(cx.now) >= TOO_SLOW);
+        is_old && link.peer_backlog_at.is_some_and(is_long_ago)
+            || fetches.is_running(link, cx.now) && is_long_ago(link.round_began_at)
+    };
+    let peer = cx.links.iter().find(is_slow)?.peer()?;
+    Some(Warning::SlowLink { peer: peer.to_vec() })
 }

@@ -160,7 +160,7 @@ impl Health {
                     }
                     record.heard_at = Some(now);
                 }
-                Sign::RoundDone { .. } => {}
+                Sign::RoundEnded(end) if end.has_got_all => {}
                 _ => return None,
             }
             if link.rounds() > 0 {
@@ -208,8 +208,7 @@ impl Health {
         }
         let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
-            let is_loaded =
-                link.has_more() || link.bulk_pushed_at.is_some_and(|at| now < at + BEHIND_BACKLOG);
+            let is_loaded = link.backlog_at.is_some_and(|at| now < at + BEHIND_BACKLOG);
             let queue = if is_loaded { BEHIND_BACKLOG } else { link.highest_lag() };
             let patience = self.patience(link.tag()) + queue.min(BEHIND_BACKLOG);
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {
@@ -253,9 +252,9 @@ impl Health {
 /// Asks for a round and a ping on a connection.
 ///
 /// The round tells the peer if it is suspected of having failed. The ping gets through where large
-/// packets do not. It is enough beside a backlog, which the round would send again.
+/// packets do not. It is enough beside a backlog, which would make the round long.
 pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
-    if link.short.is_none() || !link.has_queue() {
+    if link.short.is_none() || !link.has_backlog() && link.highest_lag().is_zero() {
         out.push_back(Command::Round(link.id, Urgency::Now));
     }
     if link.short.is_some() {

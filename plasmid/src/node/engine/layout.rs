@@ -25,11 +25,11 @@ pub(super) mod routes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, Invitation, Notice};
+use plasmid_core::internal::{Control, Invitation, Notice, RoundEnd};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
-use crate::node::engine::context::{Command, Context};
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::LayoutPlan;
@@ -203,7 +203,10 @@ impl Layout {
                 self.tell(link.id, peer, cx);
                 if link.has_controls() { self.choose_soon(cx.now) } else { self.choose_now() }
             }
-            (Sign::Pinged | Sign::RoundDone { .. }, Some(peer)) => self.on_bytes(peer, link.id, cx),
+            (Sign::Established, Some(_)) => self.choose_soon(cx.now),
+            (Sign::Pinged | Sign::RoundEnded(RoundEnd { has_got_all: true, .. }), Some(peer)) => {
+                self.on_bytes(peer, link.id, cx)
+            }
             _ => {}
         }
     }
@@ -298,7 +301,7 @@ impl Layout {
             }
         }
         let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
-        cx.out.extend(rounds.map(Command::Repair));
+        cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
         let need = self.find_ring_need(&peers, cx);
         if let Some(step) = self.ring_steps.poll(need, cx.now) {
             cx.ask(Command::Ring(step));
@@ -306,13 +309,18 @@ impl Layout {
     }
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
-    /// to lead to a process that is gone. But one that has a backlog must deliver it first. Returns
-    /// the peers whose last pushes may be lost.
+    /// to lead to a process that is gone. But it must have ended a round, and one that has a
+    /// backlog must deliver that first. Returns the peers whose last pushes may be lost.
     fn choose_carriers(&mut self, cx: &Context) -> Vec<ShortId> {
         let before = std::mem::take(&mut self.carriers);
         let mut all = Vec::from_iter(cx.links.iter());
         all.sort_by_key(|link| {
-            (!cx.health.is_late(link.id), link.has_more(), link.notice.is_some())
+            (
+                !cx.health.is_late(link.id),
+                link.rounds() > 0,
+                link.has_backlog(),
+                link.notice.is_some(),
+            )
         });
         self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
         let is_broken = |id: LinkId| cx.links.get(id).is_none() || cx.health.is_late(id);
@@ -374,7 +382,7 @@ impl Layout {
             };
             let is_new = self.routes.relay != Some(short);
             // A node that departs gets another rank. A new relay would fetch its backlog again.
-            let must_stay = !is_new && peer.link.has_more() && !plan.has_seat();
+            let must_stay = !is_new && peer.link.has_backlog() && !plan.has_seat();
             Some(((!must_stay, preference, path.len(), plan.distance(short), is_new), short))
         };
         let all = BTreeSet::from_iter(peers.iter().filter_map(order));
@@ -427,7 +435,10 @@ impl Layout {
             let reads = |peer: &Peer<'_>| peer.invitation().is_some_and(|it| it.ring == own.ring);
             peers.iter().filter(|(_, peer)| reads(peer)).map(|(short, _)| *short).collect()
         });
-        let routes = Routes { own, relay, direct, clients, plain, on_ring, peers: Vec::new() };
+        let below = peers.iter().filter(|(_, it)| it.relay() == Some(own));
+        let below = below.map(|(short, _)| *short).collect();
+        let routes =
+            Routes { own, relay, direct, clients, below, plain, on_ring, peers: Vec::new() };
         let used = peers.iter().filter(|(short, it)| it.is_plain() || routes.is_target(**short));
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
@@ -508,7 +519,11 @@ impl Layout {
         notice.wants_guard = self.guard == Some(peer);
         notice.invitation = if self.plan.shares_memory(peer) { self.invitation } else { None };
         notice.is_warning = self.warned.contains(&peer);
-        let request = if self.routes.relay == Some(peer) {
+        let has_departed = cx.card.is_some() && !self.plan.has_seat();
+        let request = if has_departed {
+            // The node needs no more changes, and its receipts would wait behind them.
+            None
+        } else if self.routes.relay == Some(peer) {
             Some(self.routes.direct.iter().copied().collect())
         } else {
             self.bridges.contains(&peer).then(Vec::new)

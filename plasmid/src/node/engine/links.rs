@@ -7,9 +7,9 @@
 //! A node at its connection limit still answers, so that peers see it alive, the command `plasmid`
 //! works, and a newcomer learns of other listeners. Once a second, it closes the surplus.
 
-mod endpoint;
-mod inflow;
+pub(super) mod lag;
 pub(super) mod link;
+mod window;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -19,18 +19,19 @@ use std::time::Duration;
 
 use plasmid_core::internal::{Control, Notice, Pusher, Source, Weight};
 use plasmid_core::wire::ShortId;
+use plasmid_core::{Mode, Rounds};
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Action, Ends, LinkId};
-use crate::node::engine::links::endpoint::Endpoint;
+use crate::node::engine::links::lag::Written;
 use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::refusals;
 use crate::node::engine::times::{BACKLOG, CALL, Deadline};
 use crate::node::stats::Stats;
 use crate::receipts::Position;
-use crate::wait::bulk::Bulk;
+use crate::transport::stream_end::StreamEnd;
 
 /// The maximum number of inbound connections that have brought no valid message, and so may come
 /// from outside the cluster. Also the number by which `max_inbound` can briefly be exceeded.
@@ -57,7 +58,7 @@ pub(super) enum LinkEvent {
         time: Duration,
     },
     /// A push has failed, and only a round can repair that.
-    NeedsRound(LinkId, Weight),
+    NeedsRound(LinkId),
     /// This node has sent peers away, because it accepts only so many.
     Full(usize),
     Changed(Arrival),
@@ -71,7 +72,7 @@ impl LinkEvent {
         match self {
             LinkEvent::Sign(_, sign) => !matches!(
                 sign,
-                Sign::Opened | Sign::Answered(_) | Sign::RoundDone { .. } | Sign::RoundCut
+                Sign::Opened | Sign::Pushable | Sign::Answered(_) | Sign::RoundEnded(_)
             ),
             other => matches!(other, LinkEvent::Changed(_)),
         }
@@ -86,7 +87,6 @@ pub(super) struct Arrival {
     pub(super) link: Option<LinkId>,
     pub(super) has_shared_key: bool,
     pub(super) is_by_round: bool,
-    pub(super) bulk: Option<Bulk>,
 }
 
 /// An attempt to open a connection.
@@ -215,9 +215,11 @@ impl Links {
         now: Duration,
     ) -> Result<(), Error> {
         let Some(call) = self.calls.remove(&id) else { return Ok(()) };
-        let endpoint = Endpoint::initiator(&self.host, call.is_unsealed)?;
-        self.add(Link::new(id, endpoint, call.address, ends, now));
-        Ok(())
+        let mut end = self.host.create_stream(Rounds::Many, Mode::PushPull)?.end;
+        if call.is_unsealed {
+            end.endpoint.unseal();
+        }
+        self.add(id, end, call.address, ends, now)
     }
 
     /// `worth` is as for [`dismiss_surplus`](Links::dismiss_surplus).
@@ -244,16 +246,25 @@ impl Links {
         if let Some(oldest) = oldest.map(|link| link.id) {
             self.remove(oldest, CloseReason::Abandoned);
         }
-        self.add(Link::new(id, Endpoint::responder(&self.host)?, ends.remote, ends, now));
-        Ok(())
+        self.add(id, self.host.exchange(Rounds::Many)?.end, ends.remote, ends, now)
     }
 
-    fn add(&mut self, mut link: Link) {
-        if let Some(pusher) = link.endpoint.pusher_mut() {
+    fn add(
+        &mut self,
+        id: LinkId,
+        mut end: StreamEnd,
+        address: SocketAddr,
+        ends: Ends,
+        now: Duration,
+    ) -> Result<(), Error> {
+        end.enable_push()?;
+        if let Some(pusher) = end.endpoint.pusher_mut() {
             pusher.offer_receipts();
+            pusher.offer_flow_control();
         }
-        self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
-        self.all.insert(link.id, link);
+        self.events.push_back(LinkEvent::Sign(id, Sign::Opened));
+        self.all.insert(id, Link::new(id, end, address, ends, now));
+        Ok(())
     }
 
     /// Closes the inbound connections beyond the capacity: first those of the least `worth`, and of
@@ -288,18 +299,16 @@ impl Links {
             return Ok(());
         }
         self.stats.bytes_in += bytes.len() as u64;
-        let rounds = link.rounds();
         let is_first = link.peer().is_none();
         let could_watch = link.can_watch();
         let ticket = host.waiters().ticket();
         let before = host.read(|core| Position::of(core, ticket))?;
-        let (arrivals, result) = link.receive(host, bytes, now);
+        let (arrivals, result) = link.receive(bytes, now);
         if arrivals.has_news {
             let has_shared_key = note_source(host, link, before)?;
             let source = link.short;
             let is_by_round = arrivals.has_round_news;
-            let bulk = arrivals.bulk;
-            let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round, bulk };
+            let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round };
             events.push_back(LinkEvent::Changed(arrival));
         }
         if let Err(reason) = result {
@@ -311,17 +320,18 @@ impl Links {
             return Ok(());
         }
         let mut tell = |sign| events.push_back(LinkEvent::Sign(id, sign));
-        if link.read_signs(host, arrivals, rounds, now, &mut tell) {
+        if link.read_signs(&arrivals, now, &mut tell) {
             self.due.push_back(id);
         }
         if is_first && link.peer().is_some() {
             tell(Sign::Introduced);
         }
-        while let Some(control) = link.endpoint.pusher_mut().and_then(Pusher::receive) {
+        while let Some(control) = link.pusher_mut().and_then(Pusher::receive) {
             tell(Sign::Control(control, before));
         }
         // Count only rounds with members, because other peers have no state of their own.
-        self.stats.rounds += u64::from(link.member().is_some() && link.rounds() > rounds);
+        let is_complete = arrivals.round_ends.iter().any(|end| end.has_got_all);
+        self.stats.rounds += u64::from(link.member().is_some() && is_complete);
         if link.can_watch() != could_watch
             && let Some(member) = link.member()
         {
@@ -352,7 +362,8 @@ impl Links {
     /// Handles a connection that its other end has closed.
     pub(super) fn on_closed(&mut self, id: LinkId, now: Duration) {
         // A peer without a secret hangs up on an encrypted message. Retry unencrypted if allowed.
-        let is_mute = |it: &&Link| it.is_outbound() && it.peer().is_none() && !it.is_unsealed();
+        let is_mute =
+            |it: &&Link| it.is_outbound() && it.peer().is_none() && !it.end.endpoint.is_unsealed();
         let is_optional = |host: &plasmid_core::Host| {
             host.config().accept_unsealed && !host.config().secrets.is_empty()
         };
@@ -440,10 +451,10 @@ impl Links {
     }
 
     /// Asks the peer that has opened the connection to start a round.
-    pub(super) fn ask_for_round(&mut self, id: LinkId, weight: Weight) {
+    pub(super) fn ask_for_round(&mut self, id: LinkId) {
         self.change(id, |link| {
-            if let Some(pusher) = link.endpoint.pusher_mut() {
-                pusher.need_round(weight);
+            if let Some(pusher) = link.pusher_mut() {
+                pusher.ask_for_round();
             }
         });
     }
@@ -454,7 +465,7 @@ impl Links {
     }
 
     pub(super) fn send(&mut self, id: LinkId, control: Control) {
-        let pusher = self.all.get_mut(&id).and_then(|link| link.endpoint.pusher_mut());
+        let pusher = self.all.get_mut(&id).and_then(|link| link.pusher_mut());
         if let Some(pusher) = pusher
             && pusher.send(control)
         {
@@ -462,13 +473,21 @@ impl Links {
         }
     }
 
-    /// Tells all peers for how long changes have been on their way to this node.
-    pub(super) fn tell_lag(&mut self, lag: Duration) {
+    /// Tells all peers this node's lag, and since when it has been cut off. `upstream` returns the
+    /// oldest change that is on its way to this node, and will then go on to a peer.
+    pub(super) fn tell_lag(
+        &mut self,
+        lag: Duration,
+        cut_off_at: Option<Written>,
+        upstream: impl Fn(&Link) -> Option<Written>,
+    ) {
         // A visitor relies on this node to pass its writes on, so its backlog is theirs too.
         let has_more = self.iter().any(Link::has_more);
         for link in self.all.values_mut() {
+            link.outgoing.upstream = upstream(link);
+            link.outgoing.cut_off_at = cut_off_at;
             let lag = if link.is_visitor && has_more { lag.max(2 * BACKLOG) } else { lag };
-            if let Some(pusher) = link.endpoint.pusher_mut()
+            if let Some(pusher) = link.pusher_mut()
                 && pusher.set_lag(lag.as_millis() as u64)
             {
                 self.due.push_back(link.id);
@@ -476,13 +495,29 @@ impl Links {
         }
     }
 
-    /// Starts pushing on a connection. `skips` omits the changes so far, which arrive another way.
+    /// Sets whether a round declines the rest, if its next message omits updates.
+    pub(super) fn set_declining(&mut self, id: LinkId, declines: bool) {
+        if let Some(pusher) = self.all.get_mut(&id).and_then(Link::pusher_mut) {
+            pusher.set_declining(declines);
+        }
+    }
+
+    /// Starts the pushes on a connection whose peer has not been offered the whole state yet. They
+    /// carry the changes since the start of its round, or else `all`. Returns whether they start.
+    pub(super) fn start_pushes(&mut self, id: LinkId, all: bool) -> Result<bool, Error> {
+        let Some(pusher) = self.all.get_mut(&id).and_then(Link::pusher_mut) else {
+            return Ok(false);
+        };
+        self.host.read(|host| pusher.start(host, all))
+    }
+
+    /// Pushes on a new route. `skips` omits the changes so far, which arrive another way.
     pub(super) fn route(&mut self, id: LinkId, skips: bool) -> Result<(), Error> {
         self.due.push_back(id);
         if skips
             && let Some(link) = self.all.get_mut(&id)
             && link.notice.is_some()
-            && let Some(pusher) = link.endpoint.pusher_mut()
+            && let Some(pusher) = link.pusher_mut()
         {
             self.host.read(|it| pusher.skip(it))?;
         }
@@ -494,24 +529,18 @@ impl Links {
         if let Some(link) = self.all.get_mut(&id)
             && link.has_more()
             && !link.ends.is_local()
-            && let Some(pusher) = link.endpoint.pusher_mut()
+            && let Some(pusher) = link.pusher_mut()
         {
             self.host.read(|it| pusher.skip_all(it))?;
+            self.due.push_back(id);
         }
         Ok(())
     }
 
+    /// Records that the peer holds all that this host had at the moment `position`.
     pub(super) fn confirm(&mut self, id: LinkId, position: Position) -> Result<(), Error> {
-        self.all.get_mut(&id).map_or(Ok(()), |link| link.endpoint.confirm(position))
-    }
-
-    /// Keeps back the next message of a round.
-    pub(super) fn pause(&mut self, id: LinkId) {
-        self.all.entry(id).and_modify(Link::pause);
-    }
-
-    pub(super) fn resume(&mut self, id: LinkId) {
-        self.change(id, Link::resume);
+        let Some(link) = self.all.get_mut(&id) else { return Ok(()) };
+        link.end.delivery.decide(&self.host, position, &[])
     }
 
     pub(super) fn hold(&mut self, id: LinkId, hold: Hold) {
@@ -526,7 +555,7 @@ impl Links {
     }
 
     /// Sends what waits on a connection, unless something holds it. `wants` says whether a peer
-    /// gets the changes from a source. Returns the peer if changes remain for it.
+    /// gets the changes from a source. Returns the peer if further changes can follow at once.
     pub(super) fn transmit(
         &mut self,
         id: LinkId,
@@ -536,10 +565,8 @@ impl Links {
         let Some(link) = self.all.get_mut(&id).filter(|it| it.can_send()) else { return Ok(None) };
         let peer = link.short;
         let (bytes, has_more) = link.transmit(|it| peer.is_some_and(|to| wants(to, it)), now)?;
-        if link.is_outbound()
-            && let Some(weight) = link.endpoint.pusher_mut().and_then(Pusher::take_needed_round)
-        {
-            self.events.push_back(LinkEvent::NeedsRound(id, weight));
+        if link.is_outbound() && link.pusher_mut().is_some_and(Pusher::take_need_for_round) {
+            self.events.push_back(LinkEvent::NeedsRound(id));
         }
         self.stats.bytes_out += bytes.len() as u64;
         if !bytes.is_empty() {

@@ -109,7 +109,7 @@ impl Liveness {
                     self.judge_soon(cx.now);
                 }
             }
-            (Sign::RoundDone { is_first: true }, Some(member)) => {
+            (Sign::Established, Some(member)) => {
                 self.losses.on_linked(member, link, cx.now);
                 if link.is_outbound() {
                     let call = (link.address, cx.now - link.opened_at);
@@ -134,9 +134,14 @@ impl Liveness {
         }
     }
 
+    /// Whether this node suspects the member.
+    pub(super) fn suspects(&self, member: Tag) -> bool {
+        self.suspicions.get(member).is_some_and(|suspicion| !suspicion.is_heard())
+    }
+
     /// Whether hearing from the member would change a suspicion, a verdict or whom to watch.
     fn is_wanted(&self, member: Tag) -> bool {
-        self.suspicions.get(member).is_some_and(|suspicion| !suspicion.is_heard())
+        self.suspects(member)
             || self.verdicts.get(member).is_some_and(|verdict| !verdict.is_returning())
             || self.verdicts.pinged().contains(&member)
             || self.watch.waits_for(member)

@@ -10,7 +10,6 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
-use crate::node::engine::freshness::Freshness;
 use crate::node::engine::io::{Action, LinkId, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
@@ -109,7 +108,7 @@ impl Problems {
     pub(super) fn on_tick(
         &mut self,
         liveness: &Liveness,
-        freshness: &Freshness,
+        slow_link: Option<Warning>,
         ring: Option<String>,
         cx: &Context,
     ) {
@@ -130,7 +129,7 @@ impl Problems {
         };
         update(&mut current.problems.stalled, stalled);
         update(&mut current.problems.zones, zones);
-        update(&mut current.problems.slow_link, freshness.problem());
+        update(&mut current.problems.slow_link, slow_link);
         update(&mut current.problems.ring, ring);
     }
 

@@ -22,6 +22,8 @@ pub(super) struct Filter<'a> {
     layout: &'a Layout,
     /// Whether the peer gets this node's own changes even if it is on no route.
     needs_own: bool,
+    /// The peer from which this node fetches a large state. Its other peers probably have that.
+    fetched_from: Option<ShortId>,
 }
 
 impl<'a> Filter<'a> {
@@ -32,12 +34,18 @@ impl<'a> Filter<'a> {
         layout: &'a Layout,
         receipts: &ReceiptService,
         closing: &Closing,
+        fetched_from: Option<ShortId>,
     ) -> Self {
-        Filter { link, layout, needs_own: receipts.is_asking(link) || closing.has_begun() }
+        let needs_own = receipts.is_asking(link) || closing.has_begun();
+        Filter { link, layout, needs_own, fetched_from }
     }
 
     pub(super) fn passes(&self, peer: ShortId, source: Source) -> bool {
         let routes = self.layout.routes();
+        let is_fetched = !source.is_push && self.fetched_from == Some(source.host);
+        if is_fetched && !routes.follows_tree(source.host, peer) {
+            return false;
+        }
         self.is_carrier(peer)
             && (routes.carries(source, peer) || self.needs_own && routes.is_own(source))
     }
@@ -64,6 +72,8 @@ pub(super) struct Pushes {
     has_arrivals: bool,
     /// The host's count of local writes when it was last checked.
     written: u64,
+    /// Whether the pushes on some connection have started before its first round was complete.
+    pub(super) has_started_early: bool,
 }
 
 impl Pushes {

@@ -24,7 +24,7 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::SeekingPlan;
-use crate::node::engine::times::{GIVE_UP, MOMENT, PROPAGATION, REPAIR_DELAY};
+use crate::node::engine::times::{BACKLOG, GIVE_UP, MOMENT, PROPAGATION, REPAIR_DELAY};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::{Peers, Quorum};
 use crate::receipts::{Position, Refused};
@@ -69,8 +69,8 @@ impl ReceiptService {
     pub(super) fn is_relay_delivering(&self, layout: &Layout, cx: &Context) -> bool {
         let Some(relay) = layout.relay_link().and_then(|id| cx.links.get(id)) else { return false };
         // The relay's backlog can also come from others, and never end.
-        let patience = if relay.has_backlog() { GIVE_UP } else { REPAIR_DELAY };
-        self.is_courier && relay.bulk_pushed_at.is_some_and(|at| cx.now < at + patience)
+        let patience = if relay.highest_lag() > BACKLOG { GIVE_UP } else { REPAIR_DELAY };
+        self.is_courier && relay.backlog_at.is_some_and(|at| cx.now < at + patience)
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -99,7 +99,8 @@ impl ReceiptService {
         }
     }
 
-    pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
+    /// Records that a round has offered the peer all that this node had.
+    pub(super) fn on_offered(&mut self, link: &Link, cx: &Context) {
         self.asking.entry(link.id).and_modify(Asking::on_round_completed);
         // A host without a node sends no receipts, so its rounds are all that it can confirm.
         if self.is_courier
@@ -257,7 +258,10 @@ impl ReceiptService {
     fn question(&mut self, link: &Link, wish: Wish, cx: &mut Context) -> Result<(), Error> {
         let asking = self.asking.entry(link.id).or_default();
         let held = link.delivery().decided;
-        if link.has_controls() {
+        if link.delivery().is_declined {
+            // The peer is busy, and starts a round when it is ready for one.
+            asking.await_round();
+        } else if link.has_controls() {
             let ticket = cx.host.waiters().ticket();
             let position = cx.host.read(|host| Position::of(host, ticket))?;
             if let Some(question) = asking.ask(wish, position, held) {
@@ -267,7 +271,7 @@ impl ReceiptService {
                 }
             }
         } else if !asking.is_busy() && held.ticket < wish.ticket {
-            asking.on_round_requested();
+            asking.await_round();
             cx.ask(Command::Round(link.id, Urgency::Now));
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Decides when this node starts rounds, and on which of the connections that it has opened. A
 //! *round* compares two nodes' states and repairs them. A *push* sends new changes between rounds.
 //!
-//! A node starts one [light](super::repairs) round a tick, and further ones when asked. A token
+//! A node starts one [light](super::fetches) round a tick, and further ones when asked. A token
 //! bucket limits their rate.
 //!
 //! First rounds with several members would each bring the whole state. So a new node is *focused*
@@ -86,10 +86,10 @@ impl Rounds {
     }
 
     /// Schedules a round for which the peer has asked, or which a lost push makes necessary.
-    pub(super) fn on_needed(&mut self, id: LinkId, weight: Weight, cx: &Context) {
+    pub(super) fn on_needed(&mut self, id: LinkId, cx: &Context) {
         let is_new_sibling = |link: &Link| link.ends.is_local() && link.rounds() < ENTRY_ROUNDS;
         let is_urgent = cx.links.get(id).is_some_and(is_new_sibling);
-        self.request(id, if is_urgent { Urgency::Now } else { Urgency::Paced }, weight);
+        self.request(id, if is_urgent { Urgency::Now } else { Urgency::Paced }, Weight::Full);
     }
 
     /// Whether a change would start a round.

@@ -169,13 +169,7 @@ impl Siblings {
             repair(link);
         }
         let source = Some(RING);
-        Ok(is_news.then_some(Arrival {
-            source,
-            link: None,
-            has_shared_key,
-            is_by_round: false,
-            bulk: pulled.bulk,
-        }))
+        Ok(is_news.then_some(Arrival { source, link: None, has_shared_key, is_by_round: false }))
     }
 
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {

@@ -60,22 +60,21 @@ pub(super) const IDLE: Duration = scale(TICK, 300, 1);
 
 // Backlogs and repairs.
 
-/// The shortest interval between two medium rounds that follow light ones. In a flood of changes,
-/// every light round is cut.
+/// The shortest interval between two repairs. In a flood of changes, every light round is cut.
 pub(super) const REPAIR_INTERVAL: Duration = scale(TICK, 10, 1);
 
 /// A repair waits this long after a round was cut, and after a backlog. By then, both ends know of
-/// a new backlog, and the end of an old one has left the sockets.
+/// a new backlog.
 pub(super) const REPAIR_DELAY: Duration = scale(TICK, 2, 1);
 
-/// The longest time for which a repair waits for a backlog, or a round gives way to one.
+/// The longest time for which a round waits for a backlog.
 pub(super) const MAX_REPAIR_DELAY: Duration = scale(TICK, 300, 1);
 
-/// The receiver of a transfer tells its peers once that has lasted this long. That is before the
-/// queue makes an answer [`LATE`].
+/// A shorter lag counts as none. A node tells its peers of a longer one before the queue makes an
+/// answer [`LATE`].
 pub(super) const QUEUED: Duration = scale(LATE, 2, 3);
 
-/// The receiver rounds its lag up to a multiple of this time, so that it seldom has news.
+/// A node rounds its lag up to a multiple of this time, so that it seldom has news.
 pub(super) const LAG_STEP: Duration = scale(TICK, 1, 2);
 
 /// A longer lag shows a backlog. A shorter one can come from a large value on a link with room.
@@ -84,13 +83,18 @@ pub(super) const BACKLOG: Duration = TICK;
 /// A link is too slow if its backlog has lasted this long.
 pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
 
+/// A lag counts for this long after its end, because its backlog may move to another connection.
+pub(super) const LAG_MEMORY: Duration = GIVE_UP;
+
+/// Machines that are lost within this time are lost at once, as in a partition.
+pub(super) const AT_ONCE: Duration = FAILURE_TIMEOUT;
+
 // Health.
 
 /// An answer is late after this long, beyond the usual delays of both ends.
 pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
 
-/// The most further time for an answer that may wait behind a transfer. The receiver of a transfer
-/// shows that it is alive once a tick.
+/// The most further time for an answer that may wait behind a backlog.
 pub(super) const BEHIND_BACKLOG: Duration = scale(TICK, 2, 1);
 
 /// One node pings each relay at this interval, and warns the relay's other users if it is late.
@@ -204,18 +208,17 @@ pub(super) fn ring_retry(waited: Duration) -> Duration {
 /// A closing node waits this long for healthy peers to confirm that they know of its departure.
 pub(super) const GRACE: Duration = scale(PROMPT, 5, 4);
 
-/// The wait of a closing node that may lose a write.
+/// A closing node that may lose something waits this long for a peer to answer.
 pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 
-/// The longest such wait while a large state is in transit.
-pub(super) const LONG_HAND_OVER: Duration = scale(HAND_OVER, 5, 1);
-
-/// The longest such wait if the node would have to warn of a loss. Its backlog can take minutes on
-/// a slow uplink.
-pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
-
-/// A transfer may pause this long during that wait. That is enough to replace its connection.
+/// A hand-over that has begun may pause this long. That is enough to replace its connection.
 pub(super) const HAND_OVER_PAUSE: Duration = scale(HAND_OVER, 4, 1);
+
+/// The longest hand-over of data that this machine keeps. Docker kills a process after ten seconds.
+pub(super) const LONG_HAND_OVER: Duration = scale(TICK, 8, 1);
+
+/// The longest hand-over of data that would be lost. It can take minutes on a slow uplink.
+pub(super) const MAX_HAND_OVER: Duration = scale(TICK, 300, 1);
 
 /// Tests which times are due, and remembers the earliest future one as the next wakeup.
 pub(super) struct Deadline {

@@ -56,9 +56,9 @@ fn a_closing_node_does_not_give_up_its_upload_because_a_download_begins() {
 
 #[test]
 #[ignore = "a slow simulation"]
-fn paused_connections_do_not_time_out_on_a_crowded_link() {
+fn connections_do_not_time_out_on_a_crowded_link() {
     // Sixty connections list 23,000 keys. Each timeout would start that again.
-    assert!(close_beside_a_backlog(5_059) < 8.0);
+    assert!(close_beside_a_backlog(5_059) < 7.0);
 }
 
 /// Returns the number of copies that the link has carried.
@@ -84,6 +84,7 @@ fn close_beside_a_backlog(seed: u64) -> f64 {
         assert!(run.cluster.run_until(time, has_key), "{key} {warnings:?} {life:?}");
     }
     let carried = run.carried() - before;
+    println!("{:.2} copies in {life:?}", carried as f64 / needed as f64);
     assert!(carried <= max_bytes, "{carried} bytes for {needed} in {life:?}");
     carried as f64 / needed as f64
 }
@@ -96,7 +97,7 @@ fn any_node_can_close_beside_any_backlog() {
 
 #[test]
 #[ignore = "a slow simulation"]
-fn paused_rounds_do_not_resume_together() {
+fn declined_rounds_do_not_resume_together() {
     // The first gateway closes, and a node behind the link then has six full rounds.
     let copies = close_any_node(2_020);
     assert!(copies < 2.0, "{copies}");
@@ -116,8 +117,7 @@ fn close_any_node(seed: u64) -> f64 {
     let mut run = Run::new(Life::random(seed), seed);
     let writer = run.random_writer();
     let side = if run.cluster.rng.bool() { &run.writers } else { &run.readers };
-    let started_at = |at: &&usize| run.cluster.nodes[**at].process.as_ref().map(|it| it.started_at);
-    let gateway = *side.iter().min_by_key(started_at).expect("a node");
+    let gateway = run.gateway(side);
     let other = side[run.cluster.rng.usize(..side.len())];
     let closer = [writer, gateway, other][run.cluster.rng.usize(..3)];
     close_beside_all_kinds(run, writer, closer)
@@ -191,7 +191,7 @@ fn count_messages(mut inbox: Messages) -> (usize, bool) {
 
 #[test]
 fn the_last_gateway_of_a_site_passes_on_the_messages_of_its_closed_neighbours() {
-    let life = Life { office: 4, kind: Kind::Broadcast, rate: 250_000, ..UPLINK };
+    let life = Life { office: 4, kind: Kind::Broadcast, rate: 110_000, ..UPLINK };
     let mut run = Run::new(life, 1);
     let inbox = run.cluster.host(0).expect("a running node").messages("").expect("an open host");
     let mut office = run.writers.clone();
@@ -274,7 +274,7 @@ fn a_node_that_departs_keeps_pushing_its_backlog_to_its_relay() {
 }
 
 #[test]
-fn a_close_goes_around_a_slow_relay_at_the_speed_of_the_other_peers() {
+fn a_close_waits_for_a_relay_that_is_slow_but_moving() {
     let mut cluster = Cluster::switched_off(4, 1, 1);
     cluster.nodes[3].port = None;
     cluster.nodes[3].place.zone = Some("office".into());
@@ -291,8 +291,8 @@ fn a_close_goes_around_a_slow_relay_at_the_speed_of_the_other_peers() {
     cluster.advance(3 * SECOND);
     assert!((0..3).all(|at| !cluster.has_flag(at, "1199")));
     let (time, warnings) = cluster.close_node(3);
-    assert!(time < 8 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
-    assert!((1..3).any(|at| (0..1_200).all(|key| cluster.has_flag(at, &key.to_string()))));
+    assert!(time < 30 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
+    assert!((0..3).any(|at| (0..1_200).all(|key| cluster.has_flag(at, &key.to_string()))));
 }
 
 #[test]
@@ -375,7 +375,7 @@ fn a_close_outlasts_a_stall_or_a_reset_during_its_upload() {
 
 #[test]
 fn a_script_that_closes_before_its_first_round_delivers_its_backlog() {
-    for count in [10, 40, 100] {
+    for count in [10, 40, 70] {
         let mut run = Run::new(Life { centre: 1, rate: 10_000, ..UPLINK }, 1);
         run.cluster.close_node(1);
         run.cluster.advance(5 * SECOND);
@@ -427,13 +427,13 @@ fn the_writes_of_a_closing_node_overtake_a_download_on_a_new_connection() {
 }
 
 #[test]
-fn the_writes_of_a_closing_node_wait_for_one_copy_of_a_download_at_most() {
+fn the_writes_of_a_closing_node_overtake_a_download_on_its_own_connection() {
     let time = close_during_a_first_round(false);
-    assert!(time < 80 * SECOND, "{time:?}");
+    assert!(time < 15 * SECOND, "{time:?}");
 }
 
 /// After a partition, a node downloads for a minute. It writes meanwhile, and closes. Returns the
-/// time until its writes have arrived. With `connects_later`, most of its peers answer only then.
+/// time until it has ended. With `connects_later`, most of its peers answer only then.
 fn close_during_a_first_round(connects_later: bool) -> Duration {
     let mut run = Run::new(Life { centre: 4, has_zones: true, value_len: 10_000, ..BRANCH }, 7);
     run.cluster.network.bottlenecks[0] = Bottleneck::new(12_000_000, 100 * MS);
@@ -457,6 +457,7 @@ fn close_during_a_first_round(connects_later: bool) -> Duration {
     let start = run.cluster.now;
     let has_all = |it: &Cluster| (0..100).all(|key| it.has_flag(0, &format!("last/{key}")));
     assert!(run.cluster.run_until(300 * SECOND, has_all));
+    assert_eq!(run.cluster.wait_closed(&[4]), [""; 0]);
     run.cluster.now - start
 }
 
@@ -476,24 +477,24 @@ fn a_close_waits_for_a_receipt_that_is_behind_a_backlog() {
 }
 
 #[test]
-fn a_close_ends_after_ten_seconds_if_another_node_stays_and_has_the_backlog() {
+fn a_close_ends_after_eight_seconds_if_another_node_stays_and_has_the_backlog() {
     let mut run = Run::new(Life { centre: 1, per_machine: 2, ..UPLINK }, 1);
     let writer = run.random_writer();
     run.write(writer, 600);
     let (time, warnings) = run.cluster.close_node(writer);
-    assert_eq!((time.as_secs(), warnings.len()), (10, 0));
+    assert_eq!((time.as_secs(), warnings.len()), (8, 0));
 }
 
 #[test]
-fn a_close_that_outlasts_ten_seconds_says_why_and_ends_after_five_minutes() {
+fn a_long_close_says_why_and_ends_after_five_minutes() {
     let mut run = Run::new(Life { centre: 1, rate: 20_000, ..UPLINK }, 1);
     run.write(1, 1_500);
     let start = run.cluster.now;
     run.cluster.stop(1);
-    run.cluster.advance(11 * SECOND);
+    run.cluster.advance(9 * SECOND);
     let events = format!("{:?}", run.cluster.mailbox(1).wait_events(0, Duration::ZERO));
     assert!(events.contains("the close goes on"), "{events}");
-    run.cluster.advance(280 * SECOND);
+    run.cluster.advance(282 * SECOND);
     let (time, warnings) = run.cluster.ending(1, start);
     assert_eq!((time.as_secs(), warnings.len()), (300, 1));
 }

@@ -220,7 +220,7 @@ fn a_refusal_is_a_warning_that_names_the_member_and_the_limit() {
 }
 
 #[test]
-fn a_writer_waits_while_a_large_state_arrives() {
+fn a_writer_waits_for_the_first_message_of_a_large_state_but_not_for_the_rest() {
     let mut cluster = machine(&[MEMBER]);
     cluster.write_flag(MEMBER, "large", 1_000_000);
     cluster.network.bandwidth = 200_000;
@@ -228,7 +228,7 @@ fn a_writer_waits_while_a_large_state_arrives() {
     cluster.start(WRITER);
     cluster.set_flag(WRITER, "flag");
     let (time, warnings) = cluster.close_node(WRITER);
-    assert!(time > 3 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
+    assert!((SECOND..3 * SECOND).contains(&time) && warnings.is_empty(), "{time:?} {warnings:?}");
     assert!(cluster.has_flag(MEMBER, "flag"));
 }
 

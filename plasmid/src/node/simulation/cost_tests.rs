@@ -18,11 +18,6 @@ const CHATTER: u64 = 500;
 /// Checks that the link carries each change about once, that the burst leaves it in time, and that
 /// the readers know how far they are behind.
 fn check_burst(life: Life, seed: u64) {
-    check_burst_with(life, seed, Duration::ZERO);
-}
-
-/// Like [`check_burst`], but the burst has some `extra` time.
-fn check_burst_with(life: Life, seed: u64, extra: Duration) {
     let mut run = Run::new(life, seed);
     let start = run.cluster.now;
     let before = run.carried();
@@ -31,7 +26,7 @@ fn check_burst_with(life: Life, seed: u64, extra: Duration) {
     let writer = run.random_writer();
     run.write(writer, life.values_in(life.burst) as usize);
 
-    run.work(life.burst.mul_f64(1.3 / (1.0 - life.load)) + SECOND + extra);
+    run.work(life.burst.mul_f64(1.3 / (1.0 - life.load)) + SECOND);
     let time = run.time_flags();
     run.life.load = 0.0;
     run.work(5 * SECOND);
@@ -84,12 +79,7 @@ fn crowded(seed: u64) -> Life {
 #[test]
 #[ignore = "a slow simulation"]
 fn any_crowded_link_carries_each_change_once() {
-    with_seeds(4, |seed| {
-        let life = crowded(seed);
-        // A repair that starts in the first second of a burst can fetch 128 KiB of it again.
-        let two_repairs = f64::from(2 * (128 << 10)) / (f64::from(life.rate) * (1.0 - life.load));
-        check_burst_with(life, seed, Duration::from_secs_f64(two_repairs));
-    });
+    with_seeds(4, |seed| check_burst(crowded(seed), seed));
 }
 
 #[test]
@@ -120,7 +110,8 @@ fn a_link_that_is_full_of_the_newest_values_is_not_behind() {
             run.cluster.perform_actions(0);
             run.cluster.advance(2 * MS);
             let can_be_behind = backlog > 0 && step < 5_000;
-            assert!(can_be_behind || run.behind(1) < SECOND, "{backlog}: {:?}", run.behind(1));
+            // A value spends a second in the sockets.
+            assert!(can_be_behind || run.behind(1) < 2 * SECOND, "{backlog}: {:?}", run.behind(1));
         }
         assert!(run.carried() > 2_800_000);
     }
@@ -130,16 +121,16 @@ fn a_link_that_is_full_of_the_newest_values_is_not_behind() {
 fn a_link_that_stays_too_slow_makes_its_nodes_say_how_far_they_are_behind() {
     let life = Life { office: 2, has_zones: true, rate: 100_000, load: 2.0, ..BRANCH };
     let mut run = Run::new(life, 1);
-    run.work(40 * SECOND);
+    run.work(70 * SECOND);
     for &at in &run.readers {
-        assert!((20..=40).contains(&run.behind(at).as_secs()), "{:?}", run.behind(at));
+        assert!((34..=38).contains(&run.behind(at).as_secs()), "{:?}", run.behind(at));
     }
     assert!(run.writers.iter().all(|at| run.behind(*at) < 3 * SECOND));
     let problems = Vec::from_iter(run.readers.iter().flat_map(|at| run.problems(*at)));
     assert!(problems.len() == 1 && problems[0].contains("from 'node-0'"), "{problems:?}");
 
     run.life.load = 0.0;
-    run.work(55 * SECOND);
+    run.work(85 * SECOND);
     for &at in &run.readers {
         assert!(run.behind(at) < 3 * SECOND && run.problems(at).is_empty());
     }
@@ -190,7 +181,7 @@ fn a_wait_for_a_few_peers_leaves_a_backlog_alone() {
 }
 
 #[test]
-fn the_sender_of_a_paused_round_is_not_behind() {
+fn the_sender_of_a_declined_round_is_not_behind() {
     with_seeds(2, |seed| {
         let life = Life { centre: 4, office: 3, has_zones: true, rate: 250_000, ..BRANCH };
         let mut run = Run::new(life, seed);
@@ -245,7 +236,7 @@ fn a_node_that_was_paused_blames_no_link() {
 
 #[test]
 fn lost_pushes_are_repaired_in_time() {
-    // Each weight of a round has its size of loss.
+    // A light round repairs the first loss, and a full one the others.
     for (count, seconds) in [(1, 2), (50, 5), (1_000, 8)] {
         let mut run = Run::new(Life { centre: 1, value_len: 1_000, rate: 10_000_000, ..BRANCH }, 1);
         run.cluster.network.drops_pushes = true;
@@ -385,4 +376,24 @@ fn an_idle_node_writes_nothing_to_its_disk() {
     let before = disks.each_ref().map(contents);
     cluster.advance(120 * SECOND);
     assert!(disks.each_ref().map(contents) == before);
+}
+
+#[test]
+fn a_long_round_shares_its_link_with_steady_writes() {
+    for (has_zones, value_len) in [(true, 5_000), (false, 5_000), (true, 300)] {
+        let life = Life { centre: 2, has_zones, value_len, rate: 250_000, ..BRANCH };
+        let mut run = Run::new(life, 1);
+        run.cluster.network.cut_off(&[2]);
+        let missed = life.values_in(20 * SECOND) as usize;
+        run.write(0, missed);
+        run.cluster.advance(15 * SECOND);
+        run.cluster.network.heal();
+        let start = run.cluster.now;
+        while !(1..=missed).all(|key| run.cluster.has_flag(2, &key.to_string())) {
+            run.work(SECOND);
+            // Half of the link needs 40 seconds. Many small keys also need long digests.
+            let limit = if value_len < 1_000 { 90 } else { 55 };
+            assert!(run.cluster.now < start + limit * SECOND, "{life:?}");
+        }
+    }
 }

@@ -393,26 +393,35 @@ impl Cluster {
     }
 }
 
-/// Returns the frames in `bytes`, without the pushes that carry changes. One with a ping or its
-/// answer stays, because a peer that never answers is rightly suspected.
+/// Returns the frames in `bytes`, with padding in place of what their pushes carry. One with a ping
+/// or its answer stays, because a peer that never answers is rightly suspected.
 fn without_pushes(mut bytes: &[u8]) -> Vec<u8> {
+    const PADDING_TAG: u64 = 22;
     const PUSH_TAG: u64 = 26;
     const NOTICE_TAG: u64 = 40;
+    const FLOW_TAG: u64 = 72;
     const PING_OR_ANSWER: u8 = 8 | 16;
     let mut kept = Vec::new();
     while let Some(last) = bytes.iter().position(|byte| *byte < 0x80) {
         let len = bytes[..=last].iter().rfold(0, |len, byte| len << 7 | usize::from(byte & 0x7f));
-        let (frame, rest) = bytes.split_at(last + 1 + len);
-        let pushes_changes = |message: Message<'_>| {
-            let is_other = |(tag, _): &(u64, _)| ![PUSH_TAG, NOTICE_TAG].contains(tag);
-            let is_plain =
-                |(tag, body): &(u64, &[u8])| *tag == PUSH_TAG && body[0] & PING_OR_ANSWER == 0;
-            let is_push = message.skipped.iter().any(is_plain);
-            is_push && (message.delta.is_some() || message.skipped.iter().any(is_other))
-        };
-        if !Message::decode(&frame[last + 1..]).is_ok_and(pushes_changes) {
-            kept.extend_from_slice(frame);
-        }
+        let (prefix, rest) = bytes.split_at(last + 1);
+        let (frame, rest) = rest.split_at(len);
+        let is_plain =
+            |(tag, body): &(u64, &[u8])| *tag == PUSH_TAG && body[0] & PING_OR_ANSWER == 0;
+        let push = Message::decode(frame).ok().filter(|it| it.skipped.iter().any(is_plain));
+        let emptied = push.and_then(|mut push| {
+            push.delta = None;
+            push.skipped.retain(|(tag, _)| [PUSH_TAG, NOTICE_TAG, FLOW_TAG].contains(tag));
+            // The receiver acknowledges bytes, so the frame keeps its length.
+            let freed = len - push.encode().len();
+            (freed.saturating_sub(4)..freed).find_map(|padding| {
+                let mut padded = push.clone();
+                padded.skipped.insert(0, (PADDING_TAG, &frame[..padding]));
+                Some(padded.encode()).filter(|bytes| bytes.len() == len)
+            })
+        });
+        kept.extend_from_slice(prefix);
+        kept.extend_from_slice(emptied.as_deref().unwrap_or(frame));
         bytes = rest;
     }
     kept

@@ -78,6 +78,8 @@ pub(super) struct Network {
     pub(super) bandwidth: u32,
     /// Likewise within one machine.
     pub(super) local_bandwidth: u32,
+    /// The number of undelivered bytes at which a socket is full.
+    pub(super) socket_buffer: usize,
     /// The link into each zone, if the links between zones are slow.
     pub(super) bottlenecks: Vec<Bottleneck>,
     /// The time that a DNS lookup takes.
@@ -115,6 +117,7 @@ impl Network {
             delay: Duration::from_micros(200),
             bandwidth: BANDWIDTH,
             local_bandwidth: BANDWIDTH,
+            socket_buffer: 256 << 10,
             lookup_time: LOOKUP_TIME,
             next_ip: Ipv4Addr::new(10, 0, 0, 1).into(),
             ..Network::default()

@@ -163,6 +163,13 @@ impl Run {
         self.writers[self.cluster.rng.usize(..self.writers.len())]
     }
 
+    /// The oldest of these nodes.
+    pub(super) fn gateway(&self, nodes: &[usize]) -> usize {
+        let started_at =
+            |at: &&usize| self.cluster.nodes[**at].process.as_ref().map(|it| it.started_at);
+        *nodes.iter().min_by_key(started_at).expect("a node")
+    }
+
     /// Lets the programs write steadily for `time`.
     pub(super) fn work(&mut self, time: Duration) {
         for _ in 0..time.div_duration_f64(STEP).ceil() as u32 {
@@ -182,24 +189,12 @@ impl Run {
             let mut lacking = self.readers.clone();
             lacking.retain(|at| !self.has_key(*at, key, *writer));
             let age = self.cluster.now - *written_at;
-            if age > SECOND {
-                // Without a backlog, the key's push is lost. The metric does not count that.
-                lacking.retain(|at| self.has_backlog(*at));
-            }
             if let Some(behind) = lacking.iter().map(|at| self.behind(*at)).min() {
                 self.understated = self.understated.max(age.saturating_sub(behind));
                 return;
             }
             self.in_transit.pop_front();
         }
-    }
-
-    /// Whether the link has more than a second's work for a reader's machine, or for its zone.
-    fn has_backlog(&self, at: usize) -> bool {
-        let own = self.cluster.nodes[at].machine;
-        let is_in_zone = |machine| (machine < self.life.centre) == (own < self.life.centre);
-        let is_target = |machine| machine == own || self.life.has_zones && is_in_zone(machine);
-        self.cluster.bytes_towards(is_target) > self.life.rate as usize / self.life.copies()
     }
 
     fn has_key(&self, at: usize, key: &str, writer: usize) -> bool {

@@ -14,9 +14,6 @@ use crate::node::simulation::process::Socket;
 const RETRANSMIT_TIMEOUT: Duration = Duration::from_millis(200);
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
-/// The number of undelivered bytes at which a socket is full.
-const BUFFER: usize = 256 << 10;
-
 pub(super) type Cluster = World<Connection>;
 
 /// The client's and the server's side of a connection.
@@ -62,10 +59,6 @@ impl Segment {
 impl Side {
     fn undelivered(&self) -> usize {
         self.segments.iter().map(|(_, segment)| segment.len()).sum()
-    }
-
-    fn is_full(&self) -> bool {
-        self.undelivered() >= BUFFER
     }
 }
 
@@ -177,7 +170,7 @@ impl Cluster {
             }
             (_, segment) => side.segments.push_back((arrival, segment)),
         }
-        side.is_blocked |= side.is_full();
+        side.is_blocked |= side.undelivered() >= self.network.socket_buffer;
         let at = side.at;
         let is_blocked = side.is_blocked;
         if is_first {
@@ -228,20 +221,6 @@ impl Cluster {
         let zone = |side: &Side| self.network.machines[self.nodes[side.at].machine].zone;
         let crossing = self.connections.iter().filter(|(_, [a, b])| zone(a) != zone(b));
         crossing.map(|(number, _)| *number).collect()
-    }
-
-    /// The bytes that are on their way from other zones to the machines that `is_target` accepts.
-    pub(super) fn bytes_towards(&self, is_target: impl Fn(usize) -> bool) -> usize {
-        let mut bytes = 0;
-        for number in self.between_zones() {
-            let [a, b] = &self.connections[&number];
-            for (sender, receiver) in [(a, b), (b, a)] {
-                if is_target(self.nodes[receiver.at].machine) {
-                    bytes += sender.undelivered();
-                }
-            }
-        }
-        bytes
     }
 
     /// Lets the firewall of a machine forget all its connections.
@@ -319,7 +298,8 @@ impl Cluster {
         sender.has_crossed = false;
         let (_, segment) = sender.segments.pop_front()?;
         let next = sender.segments.front().map(|(arrival, _)| arrival.saturating_sub(self.now));
-        let unblocked = if sender.is_blocked && !sender.is_full() { sender.id } else { None };
+        let has_room = || sender.undelivered() < self.network.socket_buffer;
+        let unblocked = if sender.is_blocked && has_room() { sender.id } else { None };
         sender.is_blocked &= unblocked.is_none();
         let is_wanted = process.is_some() && (id.is_some() || matches!(segment, Segment::Open(_)));
         let is_reset = !is_wanted && sender.id.is_some() && receiver.segments.is_empty();

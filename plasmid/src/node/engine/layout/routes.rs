@@ -29,6 +29,8 @@ pub(crate) struct Routes {
     /// The clients, each with its direct peers in ascending order. A bridge is a client too. That
     /// is a peer that links this node to a separate tree of relays.
     pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
+    /// The peers whose relay this node is. Unlike the clients, they include no bridge.
+    pub(super) below: BTreeSet<ShortId>,
     /// The peers that no node runs. They know nothing of relays, and get local writes.
     pub(super) plain: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
@@ -39,11 +41,31 @@ pub(crate) struct Routes {
 
 impl Routes {
     pub(crate) fn carries(&self, source: Source, to: ShortId) -> bool {
+        !self.reads_ring(to) && self.leads(source, to)
+    }
+
+    /// Whether a step from one peer to another follows the tree of relays. Such steps form no
+    /// cycle, and take no change back to where it has come from.
+    pub(crate) fn follows_tree(&self, from: ShortId, to: ShortId) -> bool {
+        self.is_below(from) || self.is_below(to)
+    }
+
+    pub(crate) fn is_below(&self, peer: ShortId) -> bool {
+        self.below.contains(&peer)
+    }
+
+    /// Whether the peer `to` is behind while this node waits for changes from `source`.
+    pub(crate) fn passes_lag(&self, source: Source, to: ShortId) -> bool {
+        self.follows_tree(source.host, to) && self.leads(source, to)
+    }
+
+    /// Whether changes from `source` go to a peer, on its connection or through the ring.
+    fn leads(&self, source: Source, to: ShortId) -> bool {
         let from = source.host;
         let lists = |client, peer| {
             self.clients.get(&client).is_none_or(|direct| direct.binary_search(&peer).is_ok())
         };
-        if from == to || self.reads_ring(to) {
+        if from == to {
             false
         } else if self.clients.contains_key(&from) {
             // Two clients push directly only if both say so. One may have found the link broken.

@@ -12,15 +12,16 @@
 //! written shared keys or messages, one must come from another machine. The node is done when
 //! enough peers have answered or none is left. Otherwise it gives up after:
 //!
-//! | The node | Time |
-//! |---|---|
-//! | was told a time by `leave` | that time |
-//! | has nothing to lose, and has sent its departure | [`GRACE`] |
-//! | ends together with all its peers, and still compares its state with one | [`GRACE`] |
-//! | may lose something | [`HAND_OVER`], or [longer](patience) while a large state is in transit |
+//! | An end now would | No peer answers | Data keeps moving |
+//! |---|---|---|
+//! | lose nothing | [`GRACE`] | [`GRACE`] |
+//! | leave data on this machine only | [`HAND_OVER`] | [`LONG_HAND_OVER`] |
+//! | lose data | [`HAND_OVER`] | [`MAX_HAND_OVER`] |
+//!
+//! A time that the program gives to `leave` replaces all of these. A closing node
+//! [declines](crate::node::engine::fetches) downloads, so only its own data can keep it waiting.
 
 pub(crate) mod outlook;
-mod patience;
 
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::Duration;
@@ -30,8 +31,9 @@ use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::closing::outlook::{ClosingView, Outlook, PeerOutlook, Stake};
-use crate::node::engine::lifecycle::closing::patience::Patience;
-use crate::node::engine::times::{GRACE, HAND_OVER};
+use crate::node::engine::times::{
+    GRACE, HAND_OVER, HAND_OVER_PAUSE, LONG_HAND_OVER, MAX_HAND_OVER, TICK,
+};
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::Quorum;
 use crate::wait::seen::WaitSeen;
@@ -107,7 +109,7 @@ impl Closing {
             && let ClosingState::HandingOver(wait) = &mut self.state
         {
             wait.started_at += pause;
-            wait.patience.postpone(pause);
+            wait.moved_at = wait.moved_at.map(|at| at + pause);
         }
     }
 
@@ -179,13 +181,15 @@ fn depart(cx: &mut Context) -> ClosingState {
 struct Wait {
     seen: WaitSeen,
     started_at: Duration,
-    patience: Patience,
+    /// The last time at which a peer has sent something while it owed its receipt.
+    moved_at: Option<Duration>,
+    has_logged: bool,
 }
 
 impl Wait {
     fn begin(quorum: Quorum, cx: &Context) -> Result<Self, Error> {
         let seen = ask_peers(cx.host, &quorum)?;
-        Ok(Wait { seen, started_at: cx.now, patience: Patience::new(cx.now) })
+        Ok(Wait { seen, started_at: cx.now, moved_at: None, has_logged: false })
     }
 
     /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
@@ -206,15 +210,8 @@ impl Wait {
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
         cx.out.extend(outlook.untried.iter().copied().map(Command::Redial));
-        self.patience.observe(view.receipts, cx);
-        if timeout.is_none() && outlook.stake >= Stake::Copies && self.patience.is_over(cx.now) {
-            let has_losses = !outlook.losses(view, cx)?.is_empty();
-            self.patience.extend(has_losses, cx);
-        }
-        let patience = timeout.unwrap_or(match outlook.stake {
-            Stake::Nothing => GRACE,
-            _ => self.patience.time(),
-        });
+        self.watch_peers(view, cx);
+        let patience = timeout.unwrap_or_else(|| self.patience(outlook.stake, cx));
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
             PeerOutlook::Silent | PeerOutlook::AnsweredNearby => patience,
@@ -228,6 +225,46 @@ impl Wait {
             PeerOutlook::Answered | PeerOutlook::Gone => Duration::ZERO,
         });
         Ok(if cx.now < deadline { Continue(deadline) } else { Break(outlook) })
+    }
+
+    /// Notes whether data is moving: whether the peers that owe a receipt still send anything. Such
+    /// a peer acknowledges what it reads, and answers pings while it gets the data from elsewhere.
+    fn watch_peers(&mut self, view: ClosingView<'_>, cx: &mut Context) {
+        // Most peers answer at once, which says nothing about the others.
+        if cx.now < self.started_at + TICK {
+            return;
+        }
+        for link in cx.links.iter() {
+            if view.receipts.is_asking(link.id) || link.rounds() == 0 {
+                let last_at = link.received.map(|it| it.last_at);
+                self.moved_at = self.moved_at.max(last_at.filter(|at| *at >= self.started_at));
+            }
+            if view.receipts.is_asking(link.id) && link.short.is_some() {
+                cx.ask(Command::Test(link.id, TICK));
+            }
+        }
+    }
+
+    /// The time from the start of the wait until its end, by the table above.
+    fn patience(&mut self, stake: Stake, cx: &mut Context) -> Duration {
+        let limit = match stake {
+            Stake::Nothing => GRACE,
+            Stake::Copies => LONG_HAND_OVER,
+            Stake::Loss => MAX_HAND_OVER,
+        };
+        let ends_at = self.moved_at.map_or(self.started_at + HAND_OVER, |at| at + HAND_OVER_PAUSE);
+        let patience = limit.min(ends_at.saturating_sub(self.started_at));
+        let waited = cx.now.saturating_sub(self.started_at);
+        // A supervisor may kill the process before the final warning.
+        if (LONG_HAND_OVER..patience).contains(&waited) && !self.has_logged {
+            self.has_logged = true;
+            let text = format!(
+                "the close goes on for up to {} s, as writes that would be lost are in transit",
+                MAX_HAND_OVER.as_secs()
+            );
+            cx.ask(Command::Log(text.into()));
+        }
+        patience
     }
 }
 

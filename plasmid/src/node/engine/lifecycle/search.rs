@@ -66,6 +66,7 @@ pub(crate) struct Search {
     /// The settled members whose whole state this node has received, with their phases.
     synced: BTreeMap<Vec<u8>, Phase>,
     download: Option<LinkId>,
+    is_closing: bool,
     /// The last time at which a part of a large state has arrived, and the id of its sender.
     part: Option<(Duration, Vec<u8>)>,
 }
@@ -161,8 +162,29 @@ impl Search {
 
     /// Handles a part of a large state. A settled node that has peers keeps using all of them.
     pub(crate) fn on_download(&mut self, link: &Link, cx: &mut Context) {
-        if !self.phase.is_settled() || cx.health.is_alone(cx.now) {
+        if !self.is_closing && (!self.phase.is_settled() || cx.health.is_alone(cx.now)) {
             self.download_from(link, cx);
+        }
+    }
+
+    /// Ends the download. The node needs no more state.
+    pub(crate) const fn on_closing(&mut self) {
+        self.is_closing = true;
+    }
+
+    /// Records that the node has declined a large state. A closing node will never have it all, so
+    /// it takes the sender for its cluster.
+    pub(crate) const fn on_declined(&mut self) {
+        self.has_tried_all |= self.is_closing;
+    }
+
+    /// Records the first round on a connection.
+    pub(crate) fn on_established(&mut self, link: &Link, cx: &mut Context) {
+        // Ignore a peer that is not a member, because it has no state of its own.
+        self.progress.has_met_peer |= link.member().is_some();
+        // Read the cards now, so that the port scan skips the members that this peer knows.
+        if !self.phase.is_settled() && link.is_outbound() && link.ends.is_local() {
+            cx.ask(Command::ReadCards);
         }
     }
 
@@ -178,17 +200,10 @@ impl Search {
     /// start, so it counts only if the peer was known to be settled by then. If the peer starts the
     /// rounds, it takes one more round to be sure of that.
     pub(crate) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
-        // Ignore a peer that is not a member, because it has no state of its own.
         let Some(peer) = link.member() else { return };
-        self.progress.has_met_peer = true;
-        if link.is_outbound() && link.rounds() == 1 {
-            if self.download == Some(link.id) {
-                self.part = None;
-            }
-            // Read the cards now, so that the port scan skips the members that this peer knows.
-            if !self.phase.is_settled() && link.ends.is_local() {
-                cx.ask(Command::ReadCards);
-            }
+        // A sibling passes on a part of the state, while it fetches the rest.
+        if !link.ends.is_local() || link.rounds() == 1 {
+            self.part.take_if(|(_, sender)| sender == peer);
         }
         if self.phase.is_settled() {
             return;
@@ -278,10 +293,10 @@ impl Search {
 
     /// Leaves the download to a sibling, or ends it. Gives up all other first rounds meanwhile.
     fn review_download(&mut self, cx: &mut Context) {
-        let is_searching = !self.phase.is_settled() && !self.has_synced();
+        let is_searching = !self.phase.is_settled() && !self.has_synced() && !self.is_closing;
         let goes_on = |link: &Link| {
             let has_state = self.rounds.contains_key(&link.id) || is_settled(link, cx.roster);
-            link.rounds() == 0 || is_searching && has_state
+            link.rounds() == 0 && !self.is_closing || is_searching && has_state
         };
         if is_searching && let Some(link) = fetcher(cx) {
             self.download_from(link, cx);
@@ -329,7 +344,8 @@ impl Search {
             it.card.phase != Phase::Searched && (cx.is_linked(it) || !discovery.is_refused_by(it))
         };
         let has_searched = |id: &Vec<u8>| {
-            cx.roster.with_id(id).is_some_and(|it| it.is_up() && it.card.phase == Phase::Searched)
+            let member = cx.roster.with_id(id).filter(|it| cx.is_linked(it));
+            self.download.is_none() && member.is_some_and(|it| it.card.phase == Phase::Searched)
         };
         let waits = |phase, text: &str| Ok((phase, text.to_owned()));
         if pending_seed.is_none() && self.has_synced() || is_overdue {

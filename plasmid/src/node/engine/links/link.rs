@@ -4,33 +4,29 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{Backlog, Control, Notice, Pusher, Source, Weight};
+use plasmid_core::internal::{Control, FlowReport, Notice, Pusher, RoundEnd, Source, Weight};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
-use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
-use crate::node::engine::links::endpoint::Endpoint;
-use crate::node::engine::links::inflow::Inflow;
-pub(crate) use crate::node::engine::links::inflow::Speed;
-use crate::node::engine::times::{BACKLOG, GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
+use crate::node::engine::links::lag::{Incoming, Outgoing, Written};
+use crate::node::engine::links::window::{ACK_BYTES, MIN_WINDOW, Window};
+use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, QUEUED, TICK};
 use crate::receipts::Position;
-use crate::wait::delivery::{Arrivals, Delivery};
+use crate::transport::stream_end::{Arrivals, Rest, StreamEnd};
+use crate::wait::delivery::Delivery;
 
-/// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
-/// message cannot see how much of it has arrived.
+/// The speed of the slowest link that a node waits for, in bytes per second. A host without a node
+/// does not tell how much of a long message has arrived.
 const MIN_SPEED: usize = 4_000;
 
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
 
-/// A long round with another machine starts with so few updates. They are enough to show its speed,
-/// and cost little if its receiver then [pauses](crate::node::engine::pauses) it.
+/// A long round with another machine starts with so few updates. They cost little if its receiver
+/// then [declines](crate::node::engine::fetches) the rest.
 const FIRST_PART_BYTES: usize = 16 << 10;
-
-/// The size from which one read or write of a connection counts as a bulk transfer.
-const BULK_BYTES: usize = MESSAGE_BYTES / 4;
 
 /// A reason for which a connection sends nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,9 +69,7 @@ pub(crate) enum Sign {
     /// This node has begun to wait for an answer.
     Asked,
     /// A message of a round has arrived. Its answer has yet to be sent.
-    RoundMessage,
-    /// That message is a part of a long round, with its speed and its main writer.
-    Part(Speed, Option<ShortId>),
+    RoundMessage(Rest),
     /// This node's ping or round has got an answer, after this time.
     Answered(Duration),
     /// The peer has shown that it receives.
@@ -85,14 +79,11 @@ pub(crate) enum Sign {
     Download,
     /// The connection can carry pushes from now on.
     Pushable,
-    /// A read has ended one or more rounds. `is_first`: the connection's first is among them.
-    RoundDone {
-        is_first: bool,
-    },
-    /// A round has ended early, because it has found more differences than its weight allows.
-    RoundCut,
-    /// Bytes have arrived from a peer that has had more to send for this long.
-    Backlog(Duration),
+    /// The connection's first round has ended, in whichever way.
+    Established,
+    RoundEnded(RoundEnd),
+    /// The changes that arrive have this lag.
+    Lag(Duration),
     /// The peer's first message has arrived, so its id is now known.
     Introduced,
     /// A control message has arrived while the host was at this position.
@@ -126,7 +117,7 @@ pub(crate) struct Received {
 #[derive(Debug)]
 pub(crate) struct Link {
     pub(crate) id: LinkId,
-    pub(super) endpoint: Endpoint,
+    pub(super) end: StreamEnd,
     pub(crate) ends: Ends,
     /// The address that this node has called, or else the caller's.
     pub(crate) address: SocketAddr,
@@ -142,9 +133,6 @@ pub(crate) struct Link {
     holds: [bool; 4],
     /// The bytes that have arrived during a download.
     unread: Vec<u8>,
-    /// Whether the next message of the round must wait in `unsent`. Pushes go on meanwhile.
-    is_paused: bool,
-    unsent: Vec<u8>,
     pub(crate) opened_at: Duration,
     /// The time at which the connection times out unless data arrives.
     deadline: Duration,
@@ -152,34 +140,37 @@ pub(crate) struct Link {
     pub(crate) asked_at: Duration,
     pub(crate) is_waiting: bool,
     last_round: Option<StartedRound>,
-    /// The weight of that round.
-    pub(crate) weight: Weight,
+    /// The start of the last round, whichever end has begun it.
+    pub(crate) round_began_at: Duration,
     /// The time and the size of this node's last message of a round, until it has an answer.
     message_at: Duration,
     message_len: usize,
-    /// The number of bytes that have arrived since this node has last sent any.
-    bytes_since_send: usize,
-    /// The last time at which this node has shown life without being asked.
-    shown_at: Duration,
     pub(crate) received: Option<Received>,
-    /// The last time at which a long message was under way.
-    bulk_at: Duration,
-    /// The last time at which this node has sent a long push.
-    pub(crate) bulk_pushed_at: Option<Duration>,
-    inflow: Inflow,
+    /// The number of bytes that have arrived, and that number and the time when this node has last
+    /// acknowledged them without being asked.
+    read: u64,
+    acked: u64,
+    acked_at: Duration,
+    window: Window,
+    pub(super) outgoing: Outgoing,
+    incoming: Incoming,
+    /// The last time at which a backlog of this node has moved on the connection.
+    pub(crate) backlog_at: Option<Duration>,
+    /// The time since which the peer has had changes waiting for the connection.
+    pub(crate) peer_backlog_at: Option<Duration>,
 }
 
 impl Link {
     pub(super) fn new(
         id: LinkId,
-        endpoint: Endpoint,
+        end: StreamEnd,
         address: SocketAddr,
         ends: Ends,
         now: Duration,
     ) -> Self {
         Link {
             id,
-            endpoint,
+            end,
             ends,
             address,
             process: None,
@@ -189,36 +180,41 @@ impl Link {
             notice: None,
             holds: [false; 4],
             unread: Vec::new(),
-            is_paused: false,
-            unsent: Vec::new(),
             opened_at: now,
             deadline: now.saturating_add(GIVE_UP),
             asked_at: now,
             is_waiting: false,
             last_round: None,
-            weight: Weight::Full,
+            round_began_at: now,
             message_at: now,
             message_len: 0,
-            bytes_since_send: 0,
-            shown_at: Duration::ZERO,
             received: None,
-            bulk_at: Duration::ZERO,
-            bulk_pushed_at: None,
-            inflow: Inflow::new(),
+            read: 0,
+            acked: 0,
+            acked_at: Duration::ZERO,
+            window: Window::default(),
+            outgoing: Outgoing::default(),
+            incoming: Incoming::default(),
+            backlog_at: None,
+            peer_backlog_at: None,
         }
     }
 
     /// Whether this node has opened the connection, and so starts its rounds.
     pub(crate) const fn is_outbound(&self) -> bool {
-        matches!(self.endpoint, Endpoint::Initiator(_))
-    }
-
-    pub(super) const fn is_unsealed(&self) -> bool {
-        matches!(&self.endpoint, Endpoint::Initiator(it) if it.stream.is_unsealed())
+        self.end.endpoint.is_initiator()
     }
 
     pub(crate) const fn delivery(&self) -> &Delivery {
-        self.endpoint.delivery()
+        &self.end.delivery
+    }
+
+    const fn pusher(&self) -> Option<&Pusher> {
+        self.end.endpoint.pusher()
+    }
+
+    pub(super) const fn pusher_mut(&mut self) -> Option<&mut Pusher> {
+        self.end.endpoint.pusher_mut()
     }
 
     /// The peer's id, or `None` before its first message.
@@ -236,9 +232,14 @@ impl Link {
         if self.is_visitor { None } else { self.process.map(|process| process.tag) }
     }
 
-    /// The number of complete rounds.
+    /// The number of rounds that have ended, in whichever way.
     pub(crate) const fn rounds(&self) -> u64 {
-        self.endpoint.rounds()
+        self.end.endpoint.completed_rounds() + self.end.endpoint.cut_rounds()
+    }
+
+    /// Whether some round has brought this node the peer's whole state.
+    pub(crate) const fn has_synced(&self) -> bool {
+        self.end.endpoint.completed_rounds() > 0
     }
 
     /// The start of this node's last round.
@@ -247,58 +248,50 @@ impl Link {
     }
 
     pub(crate) fn is_in_round(&self) -> bool {
-        self.last_round.is_some_and(|round| round.number > self.ended_rounds())
-    }
-
-    const fn ended_rounds(&self) -> u64 {
-        self.rounds() + self.endpoint.cut_rounds()
-    }
-
-    /// Whether changes wait for this connection, or are on their way to either end on any other.
-    pub(crate) fn has_backlog(&self) -> bool {
-        self.has_more() || self.highest_lag() > BACKLOG
-    }
-
-    /// Like [`has_backlog`](Link::has_backlog), but also in the first second of a backlog.
-    pub(crate) fn has_queue(&self) -> bool {
-        self.has_more() || !self.highest_lag().is_zero()
-    }
-
-    /// The time for which changes have been on their way to this node, or to the peer.
-    pub(crate) fn highest_lag(&self) -> Duration {
-        Duration::from_millis(self.endpoint.pusher().map_or(0, Pusher::highest_lag_ms))
-    }
-
-    /// Whether the peer is in the middle of sending changes.
-    pub(crate) const fn is_receiving(&self) -> bool {
-        self.inflow.is_open()
-    }
-
-    /// For how long the peer has been sending changes without a break.
-    pub(crate) fn transfer_age(&self, now: Duration) -> Duration {
-        self.inflow.age(now)
-    }
-
-    pub(crate) const fn is_paused(&self) -> bool {
-        self.is_paused
-    }
-
-    /// Whether this node has more changes for the connection than it has sent.
-    pub(crate) fn has_more(&self) -> bool {
-        self.endpoint.pusher().is_some_and(Pusher::has_more)
-    }
-
-    /// The last time at which a large state was in transit. On a slow link, one message can keep
-    /// the socket full for seconds, while the peer shows that it is receiving.
-    pub(crate) fn transferred_at(&self) -> Duration {
-        match self.received {
-            Some(received) if self.is_held(Hold::Socket) => self.bulk_at.max(received.last_at),
-            _ => self.bulk_at,
+        if !self.is_outbound() {
+            return self.end.endpoint.is_in_round();
         }
+        self.last_round.is_some_and(|round| round.number > self.rounds())
     }
 
-    pub(crate) fn peer_backlog(&self) -> Backlog {
-        self.endpoint.pusher().map(Pusher::peer_backlog).unwrap_or_default()
+    /// Whether the connection can take changes now.
+    pub(crate) fn is_pushing(&self) -> bool {
+        self.pusher().is_some_and(Pusher::is_pushing) && self.can_send()
+    }
+
+    /// Whether changes of this node wait for the connection.
+    pub(crate) fn has_more(&self) -> bool {
+        self.pusher().is_some_and(Pusher::has_more)
+    }
+
+    /// Whether this node has a *backlog*: changes wait, or many bytes are unacknowledged.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.has_more() || self.window.unacked() >= MIN_WINDOW
+    }
+
+    /// The higher of the lags that the two nodes have, on any of their connections.
+    pub(crate) fn highest_lag(&self) -> Duration {
+        Duration::from_millis(self.pusher().map_or(0, Pusher::highest_lag_ms))
+    }
+
+    /// The oldest change that is on its way from the peer.
+    pub(crate) fn oldest_incoming(&self, now: Duration) -> Option<Written> {
+        if self.is_stalled(now) { None } else { self.incoming.oldest(now) }
+    }
+
+    /// Likewise, but only if the peer has said so.
+    pub(crate) fn announced(&self, now: Duration) -> Option<Written> {
+        if self.is_stalled(now) { None } else { self.incoming.announced() }
+    }
+
+    /// The time since which the peer has been cut off from its cluster, if it has just said so.
+    pub(crate) fn cut_off_at(&self, now: Duration) -> Option<Written> {
+        self.incoming.cut_off_at(now)
+    }
+
+    /// Whether nothing has arrived for so long that no transfer can be under way.
+    pub(crate) fn is_stalled(&self, now: Duration) -> bool {
+        self.received.is_none_or(|received| received.last_at + GIVE_UP <= now)
     }
 
     /// Whether this node can make the peer send something, and so would notice its silence.
@@ -314,19 +307,19 @@ impl Link {
 
     /// Whether the peer understands control messages, which only nodes do.
     pub(crate) fn has_controls(&self) -> bool {
-        self.endpoint.pusher().is_some_and(Pusher::has_receipts)
+        self.pusher().is_some_and(Pusher::has_receipts)
     }
 
     /// Whether a visitor has opened this connection to have its writes confirmed by rounds. Its
     /// other connections carry pushes, or only pull.
     pub(crate) fn is_for_confirmation(&self) -> bool {
-        let has_pushes = self.endpoint.pusher().is_some_and(Pusher::is_agreed);
+        let has_pushes = self.pusher().is_some_and(Pusher::is_agreed);
         self.is_visitor && !self.delivery().is_pulled && !has_pushes
     }
 
     /// If the peer has asked this node to forward its pushes: the nodes that it pushes to itself.
     pub(crate) fn request(&self) -> Option<&[ShortId]> {
-        self.endpoint.pusher()?.peer_relay()
+        self.pusher()?.peer_relay()
     }
 
     pub(crate) const fn is_held(&self, hold: Hold) -> bool {
@@ -342,16 +335,13 @@ impl Link {
         let answer_by = if self.is_waiting { self.asked_at + GIVE_UP } else { Duration::MAX };
         // Add the time to send the last message. Only a fast link gets one above the usual size.
         let draining = TICK * self.message_len.min(MESSAGE_BYTES) as u32 / MIN_SPEED as u32;
-        let deadline = self.deadline.min(answer_by).max(self.message_at + draining + GIVE_UP);
-        // A paused connection carries only pings, which cross a full link in both directions.
-        if self.is_paused { deadline.saturating_add(2 * GIVE_UP) } else { deadline }
+        self.deadline.min(answer_by).max(self.message_at + draining + GIVE_UP)
     }
 
     /// Gives the peer more time, because this process has not run.
     pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
         self.deadline = self.deadline.saturating_add(pause);
         self.asked_at = now.min(self.asked_at + pause);
-        self.inflow.postpone(pause);
     }
 
     pub(super) const fn hold(&mut self, hold: Hold) {
@@ -373,33 +363,17 @@ impl Link {
         std::mem::take(&mut self.unread)
     }
 
-    /// Keeps back the answer to the last message of the round.
-    pub(super) const fn pause(&mut self) {
-        self.is_paused = true;
-        self.inflow.on_pause();
-    }
-
-    pub(super) const fn resume(&mut self) {
-        self.is_paused = false;
-    }
-
     pub(super) fn start_round(&mut self, weight: Weight, now: Duration) {
-        if let Endpoint::Initiator(initiator) = &mut self.endpoint {
-            initiator.stream.request_round(weight);
-            self.last_round = Some(StartedRound { at: now, number: self.ended_rounds() + 1 });
-            self.weight = weight;
-            self.deadline = now + GIVE_UP;
-            self.ask(now);
-        }
+        self.end.endpoint.request_round(weight);
+        self.last_round = Some(StartedRound { at: now, number: self.rounds() + 1 });
+        self.round_began_at = now;
+        self.deadline = now + GIVE_UP;
+        self.ask(now);
     }
 
     pub(super) fn ping(&mut self, now: Duration) {
-        if let Some(pusher) = self.endpoint.pusher_mut() {
+        if let Some(pusher) = self.pusher_mut() {
             pusher.ping();
-            // A closing peer waits for a paused round only while it hears from its receiver.
-            if self.is_paused {
-                pusher.show_life();
-            }
         }
         self.ask(now);
     }
@@ -414,7 +388,6 @@ impl Link {
     /// Passes received bytes to the host. Returns what they have brought, even after an error.
     pub(super) fn receive(
         &mut self,
-        host: &Host,
         bytes: &[u8],
         now: Duration,
     ) -> (Arrivals, Result<(), CloseReason>) {
@@ -422,19 +395,18 @@ impl Link {
         let is_new = self.rounds() == 0;
         let backlog_bytes = self.backlog_bytes(now);
         let part_bytes = self.part_bytes(now);
-        if let Some(pusher) = self.endpoint.pusher_mut() {
+        if let Some(pusher) = self.pusher_mut() {
             pusher.set_message_bytes(message_bytes);
             pusher.set_part_bytes(part_bytes);
             pusher.set_backlog_bytes(backlog_bytes);
         }
-        let (arrivals, result) = self.endpoint.receive(bytes);
-        self.bytes_since_send += bytes.len();
+        if !self.is_outbound() && !self.is_in_round() {
+            self.round_began_at = now;
+        }
+        let (arrivals, result) = self.end.receive(bytes);
+        self.read += bytes.len() as u64;
         let first_at = self.received.map_or(now, |received| received.first_at);
         self.received = Some(Received { first_at, last_at: now });
-        self.inflow.on_bytes(bytes.len(), now);
-        if !arrivals.has_message || bytes.len() >= BULK_BYTES {
-            self.bulk_at = now;
-        }
         let generation = self.delivery().peer_generation;
         if result.is_ok() && self.process.is_none_or(|known| known.generation != generation) {
             let tag = self.peer().map(|peer| Tag::of(peer, generation));
@@ -444,7 +416,7 @@ impl Link {
             && !self.is_outbound()
             && let Some(peer) = self.peer()
         {
-            self.is_visitor |= host.read(|host| host.is_visitor(peer)) == Ok(true);
+            self.is_visitor |= self.end.host.read(|host| host.is_visitor(peer)) == Ok(true);
         }
         let reason = |error| match error {
             _ if self.delivery().has_same_id => CloseReason::Refused(plasmid_core::Error::Conflict),
@@ -467,8 +439,7 @@ impl Link {
         MESSAGE_BYTES.max(self.bytes_within(2 * TICK, now))
     }
 
-    /// The share of `message_bytes` for updates. It shrinks when the peer pauses the round. The
-    /// answer that ends a pause is outdated, so it asks for updates that have come by another way.
+    /// The share of `message_bytes` for updates. It starts low, and grows with each answer.
     fn part_bytes(&self, now: Duration) -> usize {
         if self.ends.is_local() {
             return usize::MAX;
@@ -493,35 +464,38 @@ impl Link {
     }
 
     /// Updates the deadline after valid `arrivals`, and passes each resulting event to `tell`.
-    /// `rounds` is the count before they came. Returns whether there is something to send.
+    /// Returns whether there is something to send.
     pub(super) fn read_signs(
         &mut self,
-        host: &Host,
-        arrivals: Arrivals,
-        rounds: u64,
+        arrivals: &Arrivals,
         now: Duration,
         mut tell: impl FnMut(Sign),
     ) -> bool {
-        let Some(pusher) = self.endpoint.pusher() else { return false };
+        let Some(pusher) = self.pusher() else { return false };
+        let is_agreed = pusher.is_agreed();
         let is_pinged = pusher.is_pinged();
         let needs_round = pusher.needs_round();
-        if arrivals.has_round_message {
+        let was_established = self.rounds() > arrivals.round_ends.len() as u64;
+        if let Some(rest) = arrivals.rest {
             self.message_at = now;
             self.message_len = 0;
-            tell(Sign::RoundMessage);
+            tell(Sign::RoundMessage(rest));
         }
-        let shows_life = self.read_life(arrivals, rounds, now, &mut tell);
+        let must_ack = self.read_life(arrivals, was_established, now, &mut tell);
         if self.is_proven && is_pinged {
             tell(Sign::Pinged);
         }
-        // A peer that has paused a round pings once a tick, in place of its next message.
-        if is_pinged && self.message_at + TICK <= now {
-            self.inflow.on_peer_pause();
+        self.read_flow(arrivals, now);
+        if let Some(lag) = self.oldest_incoming(now).map(|it| it.age(now))
+            && lag >= QUEUED
+        {
+            tell(Sign::Lag(lag));
+        }
+        if self.is_downloading(now) {
+            tell(Sign::Download);
         }
 
-        let is_done = self.rounds() > rounds;
-        let has_ended = is_done || arrivals.is_cut;
-        self.read_transfer(arrivals, has_ended, now, &mut tell);
+        let has_ended = !arrivals.round_ends.is_empty();
         self.deadline = if self.is_outbound() && has_ended {
             Duration::MAX
         } else if !self.is_outbound() && (has_ended || is_pinged && self.rounds() > 0) {
@@ -530,83 +504,78 @@ impl Link {
             self.deadline.max(now + GIVE_UP)
         };
 
-        let is_agreed = self.endpoint.pusher().is_some_and(Pusher::is_agreed);
-        if is_done && is_agreed && self.short.is_none() {
+        // Two nodes do not wait for the end of a long first round. Its receiver begins.
+        let is_long =
+            arrivals.rest.is_some_and(|it| it != Rest::None) || self.incoming.has_report();
+        if is_agreed && self.short.is_none() && (has_ended || is_long && self.has_controls()) {
+            let host = &self.end.host;
             self.short = self.peer().and_then(|it| host.read(|host| host.view().short_id(it)).ok());
             tell(Sign::Pushable);
         }
-        if is_done {
-            tell(Sign::RoundDone { is_first: rounds == 0 });
+        if has_ended && !was_established {
+            tell(Sign::Established);
         }
-        if arrivals.is_cut {
-            tell(Sign::RoundCut);
-        }
-        arrivals.has_round_message || is_pinged || needs_round || shows_life
+        arrivals.round_ends.iter().for_each(|end| tell(Sign::RoundEnded(*end)));
+        arrivals.rest.is_some() || is_pinged || needs_round || must_ack || self.has_more()
     }
 
-    /// Tells whether the peer receives and answers. Returns whether this node must show life.
+    /// Tells whether the peer receives and answers. Returns whether this node must acknowledge.
     fn read_life(
         &mut self,
-        arrivals: Arrivals,
-        rounds: u64,
+        arrivals: &Arrivals,
+        was_established: bool,
         now: Duration,
         tell: &mut impl FnMut(Sign),
     ) -> bool {
-        let Some(pusher) = self.endpoint.pusher_mut() else { return false };
+        let Some(pusher) = self.end.endpoint.pusher_mut() else { return false };
         // A host without a node may accept no pushes, and then cannot mark its answers.
         let has_answer = pusher.take_answer() || !pusher.has_receipts();
-        let is_busy = !arrivals.has_message || self.bytes_since_send > MIN_SPEED;
-        // The peer's pings may be queued behind its long message, so answer without being asked.
-        let shows_life = is_busy && self.shown_at + TICK <= now;
-        if shows_life {
+        let has_many_bytes = self.read - self.acked >= ACK_BYTES;
+        // The peer's pings may be queued behind a long message, so answer without being asked.
+        let must_ack = has_many_bytes || !arrivals.has_message && self.acked_at + PROMPT <= now;
+        if must_ack {
             pusher.show_life();
-            self.shown_at = now;
+            self.acked = self.read;
+            self.acked_at = now;
         }
 
         // The small first messages are no proof: they also pass a path that drops large packets.
-        self.is_proven |= rounds > 0 || self.since_first_byte(now) >= TICK;
+        self.is_proven |= was_established || self.since_first_byte(now) >= TICK;
         // A push is no answer, because pushes also arrive if only one direction works. A long
         // transfer does count, because the answer may be queued behind it.
-        let has_replied = has_answer || is_busy;
-        if self.is_waiting && (has_replied || arrivals.has_round_message) {
+        let has_replied = has_answer || has_many_bytes || !arrivals.has_message;
+        if self.is_waiting && (has_replied || arrivals.rest.is_some()) {
             self.is_waiting = false;
             tell(Sign::Answered(now.saturating_sub(self.asked_at)));
         }
         // Rounds prove nothing while the peer lacks updates: large packets may not reach it.
-        let is_current = rounds == 0 || !self.delivery().is_lacking();
-        if self.is_proven && (has_replied || arrivals.has_round_message && is_current) {
+        let is_current = !was_established || !self.delivery().is_lacking();
+        if self.is_proven && (has_replied || arrivals.rest.is_some() && is_current) {
             tell(Sign::Heard);
         }
-        shows_life
+        must_ack
     }
 
-    /// Tells whether the peer has a backlog, or sends a large state.
-    fn read_transfer(
-        &mut self,
-        arrivals: Arrivals,
-        has_round_ended: bool,
-        now: Duration,
-        tell: &mut impl FnMut(Sign),
-    ) {
-        let has_more = self.peer_backlog().has_more;
-        let transfer_age = self.inflow.on_read(arrivals, has_more, !has_round_ended, now);
-        if transfer_age >= QUEUED {
-            tell(Sign::Backlog(transfer_age));
+    /// Reads what the peer has acknowledged, and what it has yet to send.
+    fn read_flow(&mut self, arrivals: &Arrivals, now: Duration) {
+        self.incoming.on_read(arrivals.has_message, self.end.endpoint.is_within_message(), now);
+        let Some(pusher) = self.end.endpoint.pusher_mut() else { return };
+        let since = self.peer_backlog_at.unwrap_or(now);
+        self.peer_backlog_at = pusher.peer_backlog().has_more.then_some(since);
+        let Some(report) = pusher.take_report() else { return };
+        if self.has_backlog() {
+            self.backlog_at = Some(now);
         }
-        if arrivals.has_part
-            && !has_round_ended
-            && let Some(speed) = self.inflow.speed()
-        {
-            tell(Sign::Part(speed, arrivals.bulk.map(|bulk| bulk.writer)));
-        }
+        let sent_at = self.window.on_ack(report.read, now).unwrap_or_default();
+        self.incoming.on_report(report, sent_at, now);
+    }
 
+    /// Whether the first round that this node has started brings a large state.
+    fn is_downloading(&self, now: Duration) -> bool {
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
-        let is_long =
-            self.since_first_byte(now) >= PROMPT || self.bytes_since_send > MESSAGE_BYTES / 2;
-        if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
-            tell(Sign::Download);
-        }
+        let is_long = self.since_first_byte(now) >= PROMPT || self.read > MESSAGE_BYTES as u64 / 2;
+        self.is_outbound() && self.rounds() == 0 && is_node && is_long
     }
 
     fn since_first_byte(&self, now: Duration) -> Duration {
@@ -614,33 +583,59 @@ impl Link {
     }
 
     /// Takes the next message of a round, and a push with the changes from the sources that `wants`
-    /// accepts. Also returns whether changes remain.
+    /// accepts. Also returns whether further changes can follow at once.
     pub(super) fn transmit(
         &mut self,
         wants: impl Fn(Source) -> bool,
         now: Duration,
     ) -> Result<(Vec<u8>, bool), Error> {
-        self.unsent.extend(self.endpoint.transmit()?);
-        let round = if self.is_paused { Vec::new() } else { std::mem::take(&mut self.unsent) };
-        let has_more = self.endpoint.push(wants)?;
-        let mut bytes = self.endpoint.transmit()?;
-        if bytes.len() >= BULK_BYTES {
-            self.bulk_pushed_at = Some(now);
-        }
-        if round.len() >= FIRST_PART_BYTES / 2 {
-            self.bulk_at = now;
-        }
-        if !round.is_empty() {
+        let mut bytes = self.end.transmit(usize::MAX)?;
+        if !bytes.is_empty() {
             self.message_at = now;
-            self.message_len = round.len();
-            bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };
+            self.message_len = bytes.len();
+        }
+        let (push, has_changes) = self.push(wants, now)?;
+        if push.len() >= MIN_WINDOW / 2 {
+            self.backlog_at = Some(now);
+        }
+        if bytes.is_empty() {
+            bytes = push;
+        } else {
+            bytes.extend(push);
         }
         if !bytes.is_empty() {
-            self.bytes_since_send = 0;
+            self.window.on_sent(bytes.len(), self.pusher().is_some_and(Pusher::controls_flow), now);
         }
-        if bytes.len() >= BULK_BYTES {
-            self.bulk_at = now;
+        match self.pusher().map(Pusher::latest) {
+            Some(mark) if self.has_backlog() => self.outgoing.on_backlog(mark, now),
+            _ => self.outgoing.on_idle(),
         }
-        Ok((bytes, has_more))
+        Ok((bytes, has_changes && self.window.room(now) > 0))
+    }
+
+    /// Builds a push. Also returns whether changes remain.
+    fn push(
+        &mut self,
+        wants: impl Fn(Source) -> bool,
+        now: Duration,
+    ) -> Result<(Vec<u8>, bool), Error> {
+        let StreamEnd { host, endpoint, .. } = &mut self.end;
+        if let Some(pusher) = endpoint.pusher_mut().filter(|pusher| pusher.controls_flow()) {
+            let age_ms = |it: Option<Written>| it.map_or(0, |it| it.age(now).as_millis() as u64);
+            let report = FlowReport {
+                read: self.read,
+                clock_ms: now.saturating_sub(self.opened_at).as_millis() as u64,
+                lag_ms: age_ms(self.outgoing.upstream),
+                cut_off_ms: age_ms(self.outgoing.cut_off_at),
+            };
+            let queued_ms = age_ms(self.outgoing.oldest(pusher));
+            pusher.report(report, queued_ms);
+            pusher.set_room(self.window.room(now));
+        }
+        let has_changes = host.lock().write(|host| {
+            endpoint.push(host, wants);
+            endpoint.pusher().is_some_and(|pusher| pusher.has_changes(host))
+        })?;
+        Ok((endpoint.transmit(usize::MAX), has_changes))
     }
 }

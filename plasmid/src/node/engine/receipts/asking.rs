@@ -112,7 +112,7 @@ impl Asking {
         self.state == AskingState::Differs && !self.has_compared
     }
 
-    pub(super) const fn on_round_requested(&mut self) {
+    pub(super) const fn await_round(&mut self) {
         self.state = AskingState::Differs;
         self.has_compared = false;
     }

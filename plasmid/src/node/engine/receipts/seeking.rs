@@ -74,7 +74,8 @@ impl SeekingPlan {
         // So do those with a backlog, which a round would send again.
         let order = |(link, _): &(&Link, _)| {
             let asked = asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
-            (asked.0 < goal.ticket, asked.1, link.has_queue(), !has_push(link))
+            let is_loaded = link.has_backlog() || !link.highest_lag().is_zero();
+            (asked.0 < goal.ticket, asked.1, is_loaded, !has_push(link))
         };
         cx.host.query(|host, receipts| {
             let confirmations = goal.confirmations(host, receipts);

@@ -2,7 +2,6 @@
 //! *confirms* by answering that it holds this node's state.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use plasmid_core::{MemberState, Status};
 
@@ -13,7 +12,6 @@ use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::receipts::ReceiptService;
-use crate::node::engine::times::LONG_HAND_OVER;
 use crate::wait::seen::{Answers, WaitSeen};
 
 /// The parts whose state closing reads.
@@ -39,17 +37,14 @@ pub(super) enum PeerOutlook {
     Gone,
 }
 
-/// The most that would be lost if the node ended now, in ascending order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// What would happen if the node ended now.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stake {
     Nothing,
-    /// The news that the node leaves, or its own keys. No connection can carry them now.
-    Departure,
-    /// Shared writes with no known copy on a member that stays, or none on another machine. Also a
-    /// backlog that no peer has confirmed. It can have own keys, and the messages of others.
+    /// Some data would stay on this machine only, or no peer would learn that the node leaves.
     Copies,
-    /// The program's messages, or its shared writes that no other node is known to have received.
-    Originals,
+    /// Some data may be lost.
+    Loss,
 }
 
 pub(super) struct Outlook {
@@ -57,11 +52,10 @@ pub(super) struct Outlook {
     pub(super) stake: Stake,
     is_confirmed: bool,
     is_last_holder: bool,
-    /// Whether the node's last changes are on its disk.
-    is_saved: bool,
-    objections: Vec<String>,
-    /// The number of this node's shared writes that no other one is known to have received.
-    unreceived: u64,
+    /// Whether the program has sent messages, or shared writes that no other node is known to have.
+    has_originals: bool,
+    /// Describes what may be lost.
+    losses: Vec<String>,
     /// The name of a member that may still run.
     survivor: Option<String>,
     /// The addresses of a failed member at which a call would show whether it has exited.
@@ -87,7 +81,7 @@ impl Outlook {
         })?;
 
         // After a partition, a member stays failed until the long round with it has ended.
-        let is_returning = |link: &Link| link.rounds() == 0 && !cx.health.is_late(link.id);
+        let is_returning = |link: &Link| !link.has_synced() && !cx.health.is_late(link.id);
         let is_alone = cx.host.read(plasmid_core::Host::others_alive)? == 0
             && !member_links(cx).any(is_returning);
         let untried = match member.and_then(|id| cx.roster.with_id(&id)) {
@@ -110,15 +104,32 @@ impl Outlook {
             PeerOutlook::Silent
         };
 
-        let has_unconfirmed_backlog = confirmed == 0 && is_pushing_backlog(cx);
-        let stake = if unreceived > 0 || cx.host.read(plasmid_core::Host::has_messages)? {
-            Stake::Originals
-        } else if is_last_holder || missing_machines > 0 || has_unconfirmed_backlog {
+        let has_messages = cx.host.read(plasmid_core::Host::has_messages)?;
+        let has_originals = unreceived > 0 || has_messages;
+        let mut losses = Vec::new();
+        if !is_confirmed && !objections.is_empty() {
+            losses.push(objections.join("; "));
+        } else if !is_saved {
+            let holder = survivor.as_deref().filter(|_| is_last_holder);
+            losses.extend(lost_writes(unreceived, holder, view, cx)?);
+        }
+        // A node that is alone has nobody to send to.
+        if survivor.is_some() || !view.search.is_over() {
+            losses.extend(lost_messages(view, cx)?);
+        }
+
+        // A backlog can have own keys, and the messages of others.
+        let has_unconfirmed_backlog = confirmed == 0 && member_links(cx).any(Link::has_backlog);
+        let is_departure_stuck = (cx.has_met_peer || cx.host.read(has_own_keys)?)
+            && !member_links(cx).any(Link::is_pushing);
+        let is_only_here = unreceived > 0
+            || is_last_holder
+            || missing_machines > 0
+            || has_messages && !view.search.is_over();
+        let stake = if !losses.is_empty() || has_unconfirmed_backlog && !is_saved {
+            Stake::Loss
+        } else if is_only_here || has_unconfirmed_backlog || is_departure_stuck {
             Stake::Copies
-        } else if (cx.has_met_peer || cx.host.read(has_own_keys)?)
-            && !member_links(cx).any(|link| link.short.is_some() && link.can_send())
-        {
-            Stake::Departure
         } else {
             Stake::Nothing
         };
@@ -127,9 +138,8 @@ impl Outlook {
             stake,
             is_confirmed,
             is_last_holder,
-            is_saved,
-            objections,
-            unreceived,
+            has_originals,
+            losses,
             survivor,
             untried,
         })
@@ -143,7 +153,7 @@ impl Outlook {
 
     /// Whether to keep looking for the cluster. The peers so far may be new nodes that end soon.
     pub(super) fn needs_more_peers(&self, search: &Search) -> bool {
-        !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
+        !search.is_over() && (!search.is_joined() || self.has_originals)
     }
 
     /// Builds the final warnings and errors.
@@ -153,8 +163,8 @@ impl Outlook {
         view: ClosingView<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let losses = self.losses(view, cx)?;
-        let warnings = Vec::from_iter(losses.iter().map(|it| format!("the node closes, but {it}")));
+        let warn = |loss| format!("the node closes, but {loss}");
+        let warnings = Vec::from_iter(self.losses.iter().map(warn));
         let has_missed_cluster =
             !cx.phase.is_settled() && view.discovery.pending_seed(cx).is_some();
         let may_live_on = self.survivor.is_some() || has_missed_cluster;
@@ -168,48 +178,41 @@ impl Outlook {
             if self.peers == PeerOutlook::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, loss, unconfirmed })
     }
+}
 
-    /// Describes what may be lost if the node ends now.
-    pub(super) fn losses(&self, view: ClosingView<'_>, cx: &Context) -> Result<Vec<String>, Error> {
-        let has_survivor = self.survivor.is_some();
-        // Writes that are on disk are not at risk, unless peers refuse them.
-        let loss = if !self.is_confirmed && !self.objections.is_empty() {
-            Some(self.objections.join("; "))
-        } else if self.is_saved {
-            None
-        } else if self.unreceived > 0 {
-            let what = match self.unreceived {
-                1 => "a shared write".to_owned(),
-                count => format!("{count} shared writes"),
-            };
-            let reason = view.status.explain();
-            Some(format!("no other node is known to have received {what}: {reason}"))
-        } else if self.is_last_holder && cx.host.read(plasmid_core::Host::has_unexpired_writes)? {
-            let text = "no member that stays is known to have the latest shared writes";
-            self.survivor.as_ref().map(|member| format!("{text}: {member} does not answer"))
-        } else {
-            None
+/// Describes the shared writes that may be lost. `unreceived` counts this node's that no other one
+/// is known to have. `silent` names a member that may lack those of which this node is the last
+/// holder.
+fn lost_writes(
+    unreceived: u64,
+    silent: Option<&str>,
+    view: ClosingView<'_>,
+    cx: &Context,
+) -> Result<Option<String>, Error> {
+    if unreceived > 0 {
+        let what = match unreceived {
+            1 => "a shared write".to_owned(),
+            count => format!("{count} shared writes"),
         };
-        // A node that is alone has nobody to send to.
-        let has_lost_messages = (has_survivor || !view.search.is_over())
-            && !cx.host.query(|host, receipts| receipts.have_messages(host))?;
-        let mut losses = Vec::from_iter(loss);
-        if has_lost_messages {
-            let text = "no other node is known to have received its last messages";
-            losses.push(format!("{text}: {}", view.status.explain()));
-        }
-        Ok(losses)
+        let reason = view.status.explain();
+        return Ok(Some(format!("no other node is known to have received {what}: {reason}")));
     }
+    let Some(member) = silent else { return Ok(None) };
+    let text = "no member that stays is known to have the latest shared writes";
+    let has_writes = cx.host.read(plasmid_core::Host::has_unexpired_writes)?;
+    Ok(has_writes.then(|| format!("{text}: {member} does not answer")))
+}
+
+fn lost_messages(view: ClosingView<'_>, cx: &Context) -> Result<Option<String>, Error> {
+    if cx.host.query(|host, receipts| receipts.have_messages(host))? {
+        return Ok(None);
+    }
+    let text = "no other node is known to have received its last messages";
+    Ok(Some(format!("{text}: {}", view.status.explain())))
 }
 
 fn member_links<'a>(cx: &Context<'a>) -> impl Iterator<Item = &'a Link> {
     cx.links.iter().filter(|link| link.member().is_some())
-}
-
-/// Whether changes wait for the connection of a member. The last ones can be in the kernel.
-fn is_pushing_backlog(cx: &Context) -> bool {
-    let is_recent = |at: Duration| cx.now < at + LONG_HAND_OVER;
-    member_links(cx).any(|link| link.has_more() || link.bulk_pushed_at.is_some_and(is_recent))
 }
 
 fn has_own_keys(host: &plasmid_core::Host) -> bool {
@@ -242,10 +245,10 @@ fn survivor(
     Ok(member.or_else(|| Some(format!("port {} of this machine", discovery.silent_port()?))))
 }
 
-/// Names a peer in its first round that the state does not list yet. Its card can come last.
+/// Names a peer that the state does not list yet, because only a part has arrived.
 fn newcomer(cx: &Context) -> Result<Option<String>, Error> {
     for link in cx.links.iter() {
-        if link.rounds() == 0
+        if !link.has_synced()
             && let Some(id) = link.member()
             && cx.host.read(|host| host.view().participant(id).is_none())?
         {
