@@ -59,6 +59,23 @@ fn valgrind_finds_no_errors_in_the_programs() {
     }
 }
 
+/// Most reports come from the optimiser, so this needs the build that users get. It uses no
+/// suppressions.
+#[test]
+#[ignore = "builds the library again, and needs valgrind"]
+fn valgrind_finds_no_errors_in_a_long_round_of_a_release_build() {
+    let _alone = run_alone();
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("release_build");
+    run(Command::new(env!("CARGO"))
+        .args(["build", "--quiet", "--release", "-p", "plasmid-ffi", "--target-dir"])
+        .arg(&target)
+        .current_dir(repository()));
+    let prefix = install(&target.join("release"), &scratch("release_prefix"));
+    let flags = Linking::Shared.flags(&prefix);
+    let program = build_with(&mut compiler(C99), "tests/c/long_round.c", &flags);
+    run(Command::new("valgrind").args(["--quiet", "--error-exitcode=99"]).arg(program));
+}
+
 /// Builds and installs the library with the feature `forced-panic`. Returns the prefix.
 fn panicking_library() -> PathBuf {
     // Use a separate target directory, so that the other tests do not link this build.
