@@ -34,7 +34,7 @@ pub enum Rounds {
     Many,
 }
 
-/// What a round has proved. One that was [cut](crate::round::cut) has proved neither.
+/// What a round has proved. One that was cut short has proved neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RoundEnd {
     /// Whether this host has got all that the peer had at the start.

@@ -241,7 +241,8 @@ impl Engine {
                     self.read_ring(false)?;
                 }
                 if let Some(link) = self.links.get(id).filter(|link| link.is_in_round()) {
-                    let is_allowed = self.fetches.allows(link, &*context!(self));
+                    let is_allowed =
+                        self.fetches.allows(link, self.layout.routes(), &*context!(self));
                     self.links.set_declining(id, !is_allowed);
                 }
                 self.links.on_received(id, bytes, now)?;
@@ -662,7 +663,7 @@ impl Engine {
         let cx = context!(self);
         self.freshness.poll(&self.fetches, cx);
         let lag = self.freshness.told_lag();
-        self.fetches.poll(lag > BACKLOG, cx);
+        self.fetches.poll(lag > BACKLOG, self.layout.routes(), cx);
         let upstream = |link: &Link| self.freshness.upstream(link, &self.layout);
         self.links.tell_lag(lag, self.freshness.cut_off_at(), upstream);
     }

@@ -5,11 +5,11 @@
 //!
 //! * A periodic round is *light*. It is *cut* if it finds more than a few updates. A full round
 //!   then *repairs* the difference, once neither end has a backlog.
-//! * A full round that needs several messages for this node is a *fetch*. Beside a backlog or an
-//!   earlier fetch, it gets only a [moment](PROMPT). The node then *declines* the rest, and asks
-//!   again when they have ended. The peer still gets what it lacks.
+//! * A full round that needs several messages for this node is a *fetch*. Beside an earlier fetch,
+//!   or a backlog that its peer may have too, it gets only a [moment](PROMPT). The node then
+//!   *declines* the rest, and asks again when they have ended. The peer still gets what it lacks.
 //!
-//! A closing node declines every fetch. No fetch waits for longer than [`MAX_REPAIR_DELAY`].
+//! No fetch waits for a backlog beyond [`MAX_REPAIR_DELAY`]. A closing node declines every fetch.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,11 +19,12 @@ use plasmid_core::wire::ShortId;
 
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::Links;
 use crate::node::engine::links::lag::Written;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::times::{
-    BACKLOG, MAX_REPAIR_DELAY, PROMPT, QUEUED, REPAIR_DELAY, REPAIR_INTERVAL, TICK,
+    BACKLOG, MAX_REPAIR_DELAY, PROMPT, QUEUED, REPAIR_DELAY, REPAIR_INTERVAL, TICK, TOO_SLOW,
 };
 use crate::transport::stream_end::Rest;
 
@@ -42,7 +43,7 @@ struct Fetch {
     queued_at: Duration,
     /// The last time at which it had to wait.
     waited_at: Duration,
-    /// Whether it has waited for so long that it gives way to nothing.
+    /// Whether it has waited for so long that it gives way to no backlog.
     is_overdue: bool,
 }
 
@@ -52,9 +53,8 @@ pub(super) struct Fetches {
     all: BTreeMap<LinkId, Fetch>,
     /// The round for which this node has asked, until that ends or becomes a fetch.
     asked: Option<(LinkId, Duration)>,
-    /// The last times at which a repair has started, and one that was overdue.
+    /// The last time at which a repair has started.
     repaired_at: Option<Duration>,
-    overdue_at: Duration,
     is_closing: bool,
 }
 
@@ -86,26 +86,29 @@ impl Fetches {
     }
 
     /// Whether the round on `link` may go on, if its next message omits updates.
-    pub(super) fn allows(&self, link: &Link, cx: &Context) -> bool {
+    pub(super) fn allows(&self, link: &Link, routes: &Routes, cx: &Context) -> bool {
         let is_overdue = self.all.get(&link.id).is_some_and(|fetch| fetch.is_overdue);
-        let began_at = link.round_began_at;
-        !self.is_closing
-            && (is_overdue || cx.now < began_at + PROMPT || !self.must_wait(link, began_at, cx))
+        let may_go_on = || {
+            self.has_turn(link, link.round_began_at, routes, cx)
+                && (is_overdue || !is_beside_backlog(link, routes, cx))
+        };
+        !self.is_closing && (cx.now < link.round_began_at + PROMPT || may_go_on())
     }
 
-    /// Whether a fetch on `link` that begins at `began_at` may bring the same as something else.
-    fn must_wait(&self, link: &Link, began_at: Duration, cx: &Context) -> bool {
-        let mut others = cx.links.iter().filter(|other| other.id != link.id);
-        let is_earlier = |other: &Link| {
-            self.is_running(other, cx.now) && (other.round_began_at, other.id) < (began_at, link.id)
+    /// Whether no other fetch goes before one on `link` that begins at `began_at`. The earlier one
+    /// does. But each client has changes of its own, so it does not wait for a slow fetch.
+    fn has_turn(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
+        let is_slow = |began_at: Duration| began_at + TOO_SLOW <= cx.now;
+        let is_client = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
+        let goes_before = |other: &Link| match (is_slow(began_at), is_slow(other.round_began_at)) {
+            (false, true) => is_client(link) && link.short != other.short,
+            (true, false) => !is_client(other) || link.short == other.short,
+            _ => (began_at, link.id) <= (other.round_began_at, other.id),
         };
-        let has_backlog = |it: &Link| {
-            // What is still on its way to the peer cannot be in the peer's round.
-            let is_relevant = it.id != link.id || it.peer_backlog_at.is_some();
-            is_relevant && it.announced(cx.now).is_some_and(|at| at.age(cx.now) >= QUEUED)
-        };
-        // A new node needs its state, whatever else arrives.
-        others.any(is_earlier) || cx.phase.is_settled() && cx.links.iter().any(has_backlog)
+        cx.links
+            .iter()
+            .filter(|it| it.id != link.id && self.is_running(it, cx.now))
+            .all(goes_before)
     }
 
     /// Follows a message of a round. `oldest` tells how old its updates can be. Returns whether it
@@ -153,61 +156,72 @@ impl Fetches {
     }
 
     /// Asks for the next round that is due. `is_lagging`: this node is receiving a backlog.
-    pub(super) fn poll(&mut self, is_lagging: bool, cx: &mut Context) {
-        let links = cx.links;
+    pub(super) fn poll(&mut self, is_lagging: bool, routes: &Routes, cx: &mut Context) {
         let mut due = Vec::new();
-        for (link, id) in
-            Vec::from_iter(self.all.keys().filter_map(|id| Some((links.get(*id)?, *id))))
-        {
-            let mut fetch = self.all[&id];
-            let must_wait = match fetch.stage {
+        for link in cx.links.iter() {
+            let Some(mut fetch) = self.all.get(&link.id).copied() else { continue };
+            let is_blocked = match fetch.stage {
                 Stage::Cut => link.has_backlog() || link.highest_lag() > BACKLOG,
-                Stage::Declined(_) => self.must_wait(link, cx.now, cx),
+                Stage::Declined(_) => is_beside_backlog(link, routes, cx),
                 Stage::Running(_) => continue,
             };
-            if must_wait {
+            if is_blocked {
                 fetch.waited_at = cx.now;
-                self.all.insert(id, fetch);
+                self.all.insert(link.id, fetch);
             }
-            if self.due_at(link, fetch, must_wait, is_lagging) <= cx.now {
-                due.push((link, fetch, must_wait));
+            let is_due = self.due_at(link, fetch, is_blocked, is_lagging) <= cx.now;
+            if is_due && self.has_turn(link, cx.now, routes, cx) {
+                due.push((link, Fetch { is_overdue: is_blocked, ..fetch }));
             }
         }
-        let is_asking = self.asked.is_some_and(|(id, at)| {
-            cx.now < at + TICK || links.get(id).is_some_and(Link::is_in_round)
-        });
         // A round with the sender of a backlog would have to wait for all of it.
-        let order = |(link, fetch, _): &(&Link, Fetch, bool)| {
-            (link.peer_backlog_at.is_some(), fetch.stage == Stage::Cut, fetch.queued_at)
+        let order = |(link, fetch): &(&Link, Fetch)| {
+            (link.peer_backlog_at.is_some(), fetch.stage == Stage::Cut, fetch.waited_at)
         };
-        let Some((link, fetch, is_overdue)) = due.into_iter().min_by_key(order) else { return };
+        let Some((link, fetch)) = due.into_iter().min_by_key(order) else { return };
+        let is_asking = self.asked.is_some_and(|(id, at)| {
+            cx.now < at + TICK || cx.links.get(id).is_some_and(Link::is_in_round)
+        });
         if is_asking || self.is_closing {
             return;
         }
-        if is_overdue {
-            self.overdue_at = cx.now;
-            self.all.insert(link.id, Fetch { is_overdue, ..fetch });
-        } else if fetch.stage == Stage::Cut {
+        if fetch.stage == Stage::Cut {
             self.repaired_at = Some(cx.now);
         }
+        self.all.insert(link.id, fetch);
         self.asked = Some((link.id, cx.now));
         cx.ask(Command::Round(link.id, Urgency::Paced));
     }
 
-    fn due_at(&self, link: &Link, fetch: Fetch, must_wait: bool, is_lagging: bool) -> Duration {
-        let queued_at = fetch.queued_at.max(self.overdue_at);
-        match (fetch.stage, must_wait) {
+    /// `is_blocked`: a backlog may have the same changes.
+    fn due_at(&self, link: &Link, fetch: Fetch, is_blocked: bool, is_lagging: bool) -> Duration {
+        match (fetch.stage, is_blocked) {
             // Only the receiver ends the wait for a backlog. Each of its peers would send a copy.
-            (Stage::Cut, true) if is_lagging => queued_at + MAX_REPAIR_DELAY,
+            (Stage::Cut, true) if is_lagging => {
+                fetch.queued_at.max(self.repaired_at.unwrap_or_default()) + MAX_REPAIR_DELAY
+            }
             (Stage::Cut, false) if link.is_outbound() => {
                 let allowed_at = self.repaired_at.map_or(Duration::ZERO, |at| at + REPAIR_INTERVAL);
                 allowed_at.max(fetch.waited_at + REPAIR_DELAY)
             }
             (Stage::Cut, _) => Duration::MAX,
-            (_, true) => queued_at + MAX_REPAIR_DELAY,
+            (_, true) => fetch.queued_at + MAX_REPAIR_DELAY,
             (_, false) => fetch.waited_at + TICK,
         }
     }
+}
+
+/// Whether this node receives a backlog of changes that the peer of `link` may have too.
+fn is_beside_backlog(link: &Link, routes: &Routes, cx: &Context) -> bool {
+    let may_have = |other: &&Link| match (other.short, link.short) {
+        // The peer lacks what is still on its way to it.
+        _ if other.id == link.id => link.peer_backlog_at.is_some(),
+        (Some(from), Some(peer)) => !routes.lies_between(from, peer),
+        _ => true,
+    };
+    let has_backlog = |it: &Link| it.announced(cx.now).is_some_and(|at| at.age(cx.now) >= QUEUED);
+    // A new node needs its state, whatever else arrives.
+    cx.phase.is_settled() && cx.links.iter().filter(may_have).any(has_backlog)
 }
 
 impl Stage {

@@ -20,7 +20,7 @@ use crate::node::engine::links::lag::Written;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::times::{
-    AT_ONCE, LAG_MEMORY, LAG_STEP, MAX_PATIENCE, QUEUED, REPAIR_DELAY, TOO_SLOW,
+    AT_ONCE, GIVE_UP, LAG_MEMORY, LAG_STEP, MAX_PATIENCE, QUEUED, REPAIR_DELAY, TOO_SLOW,
 };
 
 #[derive(Debug, Default)]
@@ -36,6 +36,8 @@ pub(super) struct Freshness {
     /// The last time at which each other machine had a live member.
     alive_at: BTreeMap<u128, Written>,
     cut_off_at: Option<Written>,
+    /// The time since which a lost machine had been away, and the time of its return.
+    returned: Option<(Written, Duration)>,
 }
 
 impl Freshness {
@@ -71,11 +73,15 @@ impl Freshness {
         is_carrier.then(|| missed.map_or(oldest, |missed| missed.min(oldest)))
     }
 
-    /// The oldest change that a round on `link` can bring. Its peer may return after a partition.
+    /// The oldest change that a round on `link` can bring. It can be from a partition.
     pub(super) fn oldest_from(&self, link: &Link, cx: &Context) -> Written {
-        let member = link.tag().and_then(|tag| cx.roster.get(tag)).filter(|it| !it.is_up());
+        let member = link.tag().and_then(|tag| cx.roster.get(tag));
         let alive_at = member.and_then(|it| self.alive_at.get(&it.position.machine()).copied());
-        self.oldest().into_iter().chain(alive_at).fold(Written::at(cx.now), Ord::min)
+        let returned = self.returned.map(|(away_since, _)| away_since);
+        [self.oldest(), alive_at, returned]
+            .into_iter()
+            .flatten()
+            .fold(Written::at(cx.now), Ord::min)
     }
 
     /// Forgets the earlier backlogs, because a fetch has brought what was left of them.
@@ -125,6 +131,11 @@ impl Freshness {
             if let Some(at) = at.max(self.alive_at.get(&machine).copied()) {
                 self.alive_at.insert(machine, at);
             }
+        }
+        self.returned.take_if(|(_, at)| *at + TOO_SLOW <= cx.now);
+        let back = before.iter().filter(|(machine, _)| self.alive_at.get(machine) == Some(&now));
+        if let Some(&since) = back.map(|(_, at)| at).filter(|at| at.age(cx.now) > GIVE_UP).min() {
+            self.returned = Some((self.returned.map_or(since, |it| it.0.min(since)), cx.now));
         }
         let mut lost = Vec::from_iter(self.alive_at.values().copied().filter(|at| *at < now));
         lost.sort_unstable();

@@ -80,7 +80,7 @@ pub(super) const LAG_STEP: Duration = scale(TICK, 1, 2);
 /// A longer lag shows a backlog. A shorter one can come from a large value on a link with room.
 pub(super) const BACKLOG: Duration = TICK;
 
-/// A link is too slow if its backlog has lasted this long.
+/// A link is too slow if its backlog has lasted this long, and so is a fetch.
 pub(super) const TOO_SLOW: Duration = scale(TICK, 30, 1);
 
 /// A lag counts for this long after its end, because its backlog may move to another connection.

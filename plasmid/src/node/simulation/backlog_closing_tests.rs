@@ -520,3 +520,34 @@ fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_relay() {
         assert_eq!(cluster.wait_closed(&[3]), [""; 0]);
     }
 }
+
+#[test]
+fn no_slow_upload_of_another_office_holds_up_the_writes_of_a_partition() {
+    for (is_pushed, closes) in [(true, true), (true, false), (false, true)] {
+        let mut cluster = Cluster::switched_off(4, 1, 1).seeded_by(&[0]);
+        for (office, rate) in [(2, 20_000), (3, 1_000_000)] {
+            cluster.nodes[office].port = None;
+            cluster.network.machines[office].uplink = Some(Bottleneck::new(rate, 100 * MS));
+        }
+        let mut cluster = cluster.settle_in_order(0..4);
+        // The slow office needs eight minutes, by pushes or by a round.
+        cluster.network.cut_off(if is_pushed { &[3] } else { &[2, 3] });
+        for (office, count) in [(2, 2_000), (3, 400)] {
+            (0..count)
+                .for_each(|key| cluster.write_flag(office, &format!("{office}/{key}"), 5_000));
+            cluster.perform_actions(office);
+        }
+        cluster.advance(20 * SECOND);
+        cluster.network.heal();
+        cluster.network.cut_off(&[3]);
+        cluster.advance(10 * SECOND);
+        cluster.network.heal();
+        cluster.advance(5 * SECOND);
+        if closes {
+            assert_eq!(cluster.close_node(3).1, [""; 0], "{is_pushed}");
+        }
+        let has_all = |it: &Cluster, at| (0..400).all(|key| it.has_flag(at, &format!("3/{key}")));
+        let has_arrived = cluster.run_until(10 * SECOND, |it| has_all(it, 0) || has_all(it, 1));
+        assert!(has_arrived, "{is_pushed} {closes}");
+    }
+}

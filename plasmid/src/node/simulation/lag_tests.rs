@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use plasmid_core::MemberState::Alive;
+
 use crate::node::simulation::bottleneck::Bottleneck;
 use crate::node::simulation::checks::{MS, SECOND, converged_cluster, with_seeds};
 use crate::node::simulation::slow_link::{BRANCH, Life, Run, STEP};
@@ -197,4 +199,27 @@ fn a_seed_that_ends_during_a_download_is_not_said_to_refuse() {
     cluster.advance(5 * SECOND);
     let events = format!("{:?}", cluster.mailbox(1).wait_events(0, Duration::ZERO));
     assert!(events.contains("refus") && !events.contains("secret"), "{events}");
+}
+
+#[test]
+fn the_writes_of_a_partition_have_their_age_while_they_arrive() {
+    with_seeds(6, |seed| {
+        let life = Life { centre: 3, is_upload: true, rate: 250_000, load: 0.0, ..BRANCH };
+        let mut run = Run::new(Life { has_zones: seed % 2 == 0, ..life }, seed);
+        run.cluster.network.cut_off(&[3]);
+        run.write(3, 1_500);
+        run.cluster.advance(30 * SECOND);
+        run.cluster.network.heal();
+        let is_back = |it: &Cluster| (0..3).all(|at| it.member_state(at, 3) == Some(Alive));
+        assert!(run.cluster.run_until(120 * SECOND, is_back));
+        run.cluster.advance(2 * SECOND);
+        while let Some(at) = (0..3).find(|at| !has_all(&run, *at)) {
+            assert!(run.behind(at) >= 25 * SECOND, "{at}: {:?}", run.behind(at));
+            run.cluster.advance(SECOND);
+        }
+    });
+}
+
+fn has_all(run: &Run, at: usize) -> bool {
+    (1..=run.written).all(|key| run.cluster.has_flag(at, &key.to_string()))
 }

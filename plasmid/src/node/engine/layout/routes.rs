@@ -54,6 +54,12 @@ impl Routes {
         self.below.contains(&peer)
     }
 
+    /// Whether the peer `to` gets the pushes of `from` only through this node.
+    pub(crate) fn lies_between(&self, from: ShortId, to: ShortId) -> bool {
+        let is_direct = self.clients.get(&to).is_some_and(|direct| direct.contains(&from));
+        from != to && !is_direct && (self.is_below(to) || self.is_below(from) && self.is_above(to))
+    }
+
     /// Whether the peer `to` is behind while this node waits for changes from `source`.
     pub(crate) fn passes_lag(&self, source: Source, to: ShortId) -> bool {
         self.follows_tree(source.host, to) && self.leads(source, to)
