@@ -276,6 +276,10 @@ impl Link {
 
     /// The oldest change that is on its way from the peer.
     pub(crate) fn oldest_incoming(&self, now: Duration) -> Option<Written> {
+        // Within a machine, only overload delays a push. News of that would add to the load.
+        if self.ends.is_local() {
+            return self.announced(now);
+        }
         if self.is_stalled(now) { None } else { self.incoming.oldest(now) }
     }
 
