@@ -184,7 +184,10 @@ impl Endpoint {
 
     /// If a requested round can start, returns the terms for its Syn.
     pub fn due_round(&self) -> Option<StreamTerms> {
-        let weight = self.requested.filter(|_| !self.is_in_round() && self.error.is_none())?;
+        if self.is_in_round() || self.error.is_some() {
+            return None;
+        }
+        let weight = self.requested?;
         Some(StreamTerms { weight, ..self.terms(Some(Kind::SynAck)) })
     }
 

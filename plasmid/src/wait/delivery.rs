@@ -36,7 +36,7 @@ pub(crate) struct Delivery {
     pub(crate) is_pulled: bool,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     pub(crate) sends: bool,
-    /// Whether the peer has declined the last round that was not cut. It then asks for the next.
+    /// Whether the peer has declined the last round that was not cut. It then starts the next one.
     pub(crate) is_declined: bool,
     current: Option<Round>,
     /// The last complete round, if the peer lacked something in it.

@@ -67,10 +67,14 @@ impl Freshness {
         let routes = layout.routes();
         let sources = self.sources.iter().filter(|(source, _)| routes.passes_lag(*source, peer));
         let oldest = sources.map(|(_, written)| *written).min()?;
+        if layout.carrier(peer) != Some(link.id) {
+            return None;
+        }
         // What this node has missed only goes down the tree, so it cannot come back.
-        let missed = self.missed.filter(|_| routes.is_below(peer));
-        let is_carrier = layout.carrier(peer) == Some(link.id);
-        is_carrier.then(|| missed.map_or(oldest, |missed| missed.min(oldest)))
+        match self.missed {
+            Some(missed) if routes.is_below(peer) => Some(missed.min(oldest)),
+            _ => Some(oldest),
+        }
     }
 
     /// The oldest change that a round on `link` can bring. It can be from a partition.

@@ -80,7 +80,7 @@ impl Outlook {
             host.unexpired_write_count().saturating_sub(received)
         })?;
 
-        // After a partition, a member stays failed until the long round with it has ended.
+        // After a partition, a member stays failed until its whole state has arrived.
         let is_returning = |link: &Link| !link.has_synced() && !cx.health.is_late(link.id);
         let is_alone = cx.host.read(plasmid_core::Host::others_alive)? == 0
             && !member_links(cx).any(is_returning);
@@ -110,8 +110,8 @@ impl Outlook {
         if !is_confirmed && !objections.is_empty() {
             losses.push(objections.join("; "));
         } else if !is_saved {
-            let holder = survivor.as_deref().filter(|_| is_last_holder);
-            losses.extend(lost_writes(unreceived, holder, view, cx)?);
+            let silent = if is_last_holder { survivor.as_deref() } else { None };
+            losses.extend(lost_writes(unreceived, silent, view, cx)?);
         }
         // A node that is alone has nobody to send to.
         if survivor.is_some() || !view.search.is_over() {
