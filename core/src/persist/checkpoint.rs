@@ -45,7 +45,7 @@ impl Checkpoint {
             queue.on_checkpoint();
         }
         let untimed_above = host.data.state.env.untimed_above;
-        let has_ended = host.data.sinks.queue.as_ref().is_some_and(|queue| queue.has_ended());
+        let has_ended = host.data.sinks.queue.as_ref().is_some_and(|queue| queue.has_stored_end());
         Checkpoint { view, nonces, untimed_above, is_relaxed, has_ended }
     }
 

@@ -39,9 +39,10 @@ impl UnsavedQueue {
         self.is_starting
     }
 
-    /// Whether the record of a clean shutdown has been queued.
-    pub(crate) const fn has_ended(&self) -> bool {
-        self.has_ended
+    /// Whether the record of a clean shutdown is stored. Until then, it has yet to be appended, and
+    /// nothing may follow it.
+    pub(crate) const fn has_stored_end(&self) -> bool {
+        self.has_ended && self.stored == self.made
     }
 
     /// The number of changes queued so far.

@@ -76,6 +76,28 @@ fn a_change_during_a_close_is_stored_or_refused() {
     assert_eq!(host.read(own), Ok(Some((1, *lock(&last)))));
 }
 
+/// The store then writes the file again, in the middle of its close.
+#[test]
+fn a_close_can_lose_its_file_at_one_step_and_be_killed_at_a_later_one() {
+    for durability in [Durability::Full, Durability::Relaxed] {
+        for (lost_at, killed_at) in (0..10).flat_map(|at| (at + 1..40).map(move |end| (at, end))) {
+            let mut disk = Machine::default();
+            let (host, mut store) = disk.open(1, durability);
+            let (process, mut step) = (disk.0.clone(), 0);
+            disk.0.set_hook(Some(Box::new(move || {
+                if step == lost_at {
+                    let _ = process.remove(Path::new("/state"));
+                } else if step == killed_at {
+                    process.kill();
+                }
+                step += 1;
+            })));
+            let _ = store.close(&host);
+            disk.open(2, durability);
+        }
+    }
+}
+
 /// A TTL that was set before the first tick must count from that tick, not from the Unix epoch.
 #[test]
 fn the_first_tick_can_come_while_the_file_is_written() {
