@@ -1,5 +1,8 @@
 """Workers know which users are online, and divide shards and jobs among themselves."""
 
+from collections import Counter
+from threading import Lock
+
 import plasmid
 
 
@@ -11,12 +14,20 @@ class Workers:
         self.node.wait_ready(timeout=20)  # until then, this worker would own everything
         self.node["worker"] = "yes"
         self.workers, self.users = self.node.live("worker"), self.node.live("online/")
+        self.connections: Counter[str] = Counter()  # a user can have several tabs
+        self.lock = Lock()
 
     def connect(self, user: str) -> None:
-        self.node[f"online/{user}"] = user
+        with self.lock:
+            self.node[f"online/{user}"] = user
+            self.connections[user] += 1
 
     def disconnect(self, user: str) -> None:
-        del self.node[f"online/{user}"]
+        with self.lock:
+            self.connections[user] -= 1
+            if self.connections[user] == 0:
+                del self.connections[user]
+                del self.node[f"online/{user}"]
 
     def online(self) -> list[str]:
         return sorted(set(self.users.values()))

@@ -173,6 +173,7 @@ def test_parallel_tests_leave_a_development_server_alone(
 def test_the_shards_and_users_of_a_killed_worker_go_with_it(start: Start) -> None:
     one, two = start("workers.Workers()"), start("workers.Workers()")
     one("it.connect('u1'), it.connect('u3'), it.disconnect('u3')")
+    one("it.connect('u1'), it.disconnect('u1')")  # a second tab
     two("it.connect('u1'), it.connect('u2')")
     wait_until(lambda: one("it.online()") == two("it.online()") == ["u1", "u2"])
     assert sorted(one("it.shards(64)") + two("it.shards(64)")) == list(range(64))
