@@ -37,9 +37,10 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Fault::Network(error) => match error.kind() {
-                ErrorKind::ConnectionRefused => {
-                    f.write_str("refuses connections: check that a node listens on this port")
-                }
+                ErrorKind::ConnectionRefused => f.write_str(
+                    "refuses connections: check that a node listens on this port. The command \
+                     cannot reach a gossiper, whose own problems and report diagnose its cluster",
+                ),
                 ErrorKind::TimedOut | ErrorKind::WouldBlock => f.write_str(
                     "does not answer: check that the node runs, and that no firewall blocks the \
                      port",
