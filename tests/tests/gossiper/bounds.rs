@@ -175,7 +175,7 @@ fn servers(seed: u64, keys: usize) -> Cluster {
     net
 }
 
-search!(other_members_do_not_delay_the_writes_between_good_links, quick: 2, long: 60);
+search!(other_members_do_not_delay_the_writes_between_good_links, quick: 2, long: 20);
 fn other_members_do_not_delay_the_writes_between_good_links(runs: u64) {
     seeds(runs, |seed| {
         let rng = &mut Rng::with_seed(seed);

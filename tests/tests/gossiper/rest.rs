@@ -70,7 +70,7 @@ fn expect_verdict(net: &mut Cluster, dead: &[usize], ms: u64) {
     }
 }
 
-search!(a_fleet_behind_nat_comes_to_rest, quick: 2, long: 60);
+search!(a_fleet_behind_nat_comes_to_rest, quick: 2, long: 20);
 fn a_fleet_behind_nat_comes_to_rest(runs: u64) {
     seeds(runs, come_to_rest_behind_nat);
 }

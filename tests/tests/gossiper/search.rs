@@ -131,7 +131,7 @@ fn address_at(member: &Member, id: &[u8]) -> Option<Vec<u8>> {
     known.into_iter().find(|it| it.id == id)?.address
 }
 
-search!(all_agree_in_the_end, quick: 10, long: 200);
+search!(all_agree_in_the_end, quick: 10, long: 80);
 fn all_agree_in_the_end(runs: u64) {
     seeds(runs, |seed| {
         let (net, rng) = (&mut cluster(seed, 2), &mut Rng::with_seed(seed));

@@ -137,7 +137,7 @@ fn random_site(rng: &mut Rng) -> (usize, Bottleneck) {
     (devices, Bottleneck { speed, queue_ms, has_policer: rng.bool(), trip_ms: rng.u64(10..100) })
 }
 
-search!(transfers_fill_a_shared_link_without_flooding_it, quick: 6, long: 100);
+search!(transfers_fill_a_shared_link_without_flooding_it, quick: 6, long: 30);
 fn transfers_fill_a_shared_link_without_flooding_it(runs: u64) {
     seeds(runs, |seed| {
         let rng = &mut Rng::with_seed(seed);
@@ -155,7 +155,7 @@ fn transfers_fill_a_shared_link_without_flooding_it(runs: u64) {
     });
 }
 
-search!(transfers_and_tcp_starve_neither_each_other_nor_a_member, quick: 6, long: 100);
+search!(transfers_and_tcp_starve_neither_each_other_nor_a_member, quick: 6, long: 30);
 fn transfers_and_tcp_starve_neither_each_other_nor_a_member(runs: u64) {
     seeds(runs, |seed| {
         let rng = &mut Rng::with_seed(seed);

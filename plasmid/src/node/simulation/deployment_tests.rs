@@ -16,7 +16,7 @@ fn deployments_give_only_true_answers() {
 #[test]
 #[ignore = "a long search"]
 fn many_deployments_give_only_true_answers() {
-    with_seeds(80, search);
+    with_seeds(30, search);
 }
 
 /// In this deployment, a member calls a new process before that has reached any peer.

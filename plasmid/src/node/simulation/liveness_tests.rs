@@ -16,7 +16,7 @@ fn fleets_keep_all_rules_about_the_states_of_members() {
 #[test]
 #[ignore = "a long search"]
 fn many_fleets_keep_all_rules_about_the_states_of_members() {
-    with_seeds(80, |seed| search(draw_size(seed), seed));
+    with_seeds(30, |seed| search(draw_size(seed), seed));
 }
 
 #[test]
