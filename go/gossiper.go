@@ -28,7 +28,8 @@ type GossiperOptions struct {
 	// Budget is the maximum size of a datagram. It must be the same for all members. The default is
 	// [DatagramBytes].
 	Budget int
-	// Interval is the time between two rounds that this member starts. The default is a second.
+	// Interval is the time between two rounds that this member starts. The default is a second, or
+	// a tenth of a shorter FailureTimeout.
 	Interval time.Duration
 	// BytesPerSecond is the most that this member sends on average, and about the most that the
 	// others send to it. By default, there is no limit.
@@ -86,9 +87,7 @@ func (h *Host) NewGossiper(options GossiperOptions) (*Gossiper, error) {
 	var handle *C.plasmid_gossiper
 	err := check(&handle, C.plasmid_gossiper_new(
 		h.handle, chars(options.Address), size(options.Address), &numbers, &handle))
-	g := &Gossiper{host: h, handle: handle}
-	free := func(handle *C.plasmid_gossiper) { C.plasmid_gossiper_free(handle) }
-	g.cleanup = runtime.AddCleanup(g, free, handle)
+	g := adoptGossiper(h, handle)
 	for at := 0; err == nil && at < len(options.Seeds); at++ {
 		err = g.AddSeed(options.Seeds[at])
 	}
@@ -98,6 +97,53 @@ func (h *Host) NewGossiper(options GossiperOptions) (*Gossiper, error) {
 	}
 	return g, nil
 }
+
+// GossiperFromEnv creates a gossiper and its [Gossiper.Host]. The variables PLASMID_ADVERTISE,
+// PLASMID_SEEDS, PLASMID_SECRETS and so on override the defaults. [Options.Advertise] is the
+// address at which the other members reach this one. No goroutine may change the environment
+// meanwhile.
+func GossiperFromEnv(defaults Options) (*Gossiper, error) {
+	return createGossiper(defaults, true,
+		func(config *C.plasmid_config, gossiper **C.plasmid_gossiper) status {
+			return C.plasmid_gossiper_from_config(config, gossiper)
+		})
+}
+
+func createGossiper(
+	options Options, readsEnv bool, create func(*C.plasmid_config, **C.plasmid_gossiper) status,
+) (*Gossiper, error) {
+	config := options.config(options.ID)
+	defer C.plasmid_config_free(config)
+	if readsEnv {
+		C.plasmid_config_read_env(config)
+	}
+	var handle *C.plasmid_gossiper
+	var host *C.plasmid_host
+	err := check(&handle, create(config, &handle))
+	if err == nil {
+		err = check(&host, C.plasmid_gossiper_host(handle, &host))
+	}
+	if err != nil {
+		C.plasmid_host_free(host)
+		C.plasmid_gossiper_free(handle)
+		return nil, err
+	}
+	if options.Logger != nil {
+		C.plasmid_host_keep_warnings(host)
+	}
+	return adoptGossiper(adopt(host, nil, options.Logger), handle), nil
+}
+
+// adoptGossiper returns a Gossiper that owns the handle.
+func adoptGossiper(host *Host, handle *C.plasmid_gossiper) *Gossiper {
+	g := &Gossiper{host: host, handle: handle}
+	free := func(handle *C.plasmid_gossiper) { C.plasmid_gossiper_free(handle) }
+	g.cleanup = runtime.AddCleanup(g, free, handle)
+	return g
+}
+
+// Host returns the host for which this gossips.
+func (g *Gossiper) Host() *Host { return g.host }
 
 // call runs a function of the library. The unlock keeps the gossiper from the collector until then.
 func (g *Gossiper) call(function func(*C.plasmid_gossiper) status) error {
@@ -170,6 +216,17 @@ func (g *Gossiper) Transmit(now time.Time) (all []Datagram, err error) {
 	return all, err
 }
 
+// OnSendError tells the gossiper that a datagram could not be sent to address. The host warns at
+// most once a minute, and the datagram counts as lost.
+func (g *Gossiper) OnSendError(address string, cause error) {
+	reason := cause.Error()
+	// A gossiper that cannot warn reports that in its next Transmit.
+	_ = g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_on_send_error(
+			gossiper, chars(address), size(address), chars(reason), size(reason))
+	})
+}
+
 // Timeout returns the time from the last call until Transmit has work, if nothing arrives and
 // nothing is written. It is at most a second. After Close it is zero, and Transmit has the error.
 func (g *Gossiper) Timeout() time.Duration {
@@ -185,8 +242,8 @@ func (g *Gossiper) Timeout() time.Duration {
 
 // IsReady reports whether the host has the members and the keys of its cluster. It stays ready.
 //
-// The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
-// does not become ready, unless it is one of its seeds.
+// By default, the first hosts of a cluster are ready after three seconds. A host whose seeds are
+// all silent does not become ready, unless it is one of its seeds.
 func (g *Gossiper) IsReady() (bool, error) {
 	var isReady C.uint32_t
 	err := g.call(func(gossiper *C.plasmid_gossiper) status {
@@ -212,6 +269,61 @@ func (g *Gossiper) Counters() map[string]uint64 {
 		return C.plasmid_gossiper_counters(gossiper, &all)
 	})
 	return takeCounters(all, err)
+}
+
+// text returns the result of a getter that allocates.
+func (g *Gossiper) text(get func(*C.plasmid_gossiper, **C.plasmid_bytes) status) (string, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.handle == nil {
+		return "", closed("gossiper")
+	}
+	text, err := allocated(func(text **C.plasmid_bytes) status { return get(g.handle, text) })
+	return string(text), err
+}
+
+// Metrics returns the counters in the text format of Prometheus. Serve them with the content type
+// "text/plain; version=0.0.4".
+func (g *Gossiper) Metrics() (string, error) {
+	return g.text(func(gossiper *C.plasmid_gossiper, text **C.plasmid_bytes) status {
+		return C.plasmid_gossiper_metrics(gossiper, text)
+	})
+}
+
+// Problems returns what is wrong now, such as a silent seed, a sender with another secret, a slow
+// link, or members with different limits. A closed gossiper has one problem, which says so.
+func (g *Gossiper) Problems() []string {
+	return problemsOf(g.text(func(gossiper *C.plasmid_gossiper, text **C.plasmid_bytes) status {
+		return C.plasmid_gossiper_problems(gossiper, text)
+	}))
+}
+
+// Report returns the counters, members, open channels, problems and last warnings as JSON.
+func (g *Gossiper) Report() (string, error) {
+	return g.text(func(gossiper *C.plasmid_gossiper, text **C.plasmid_bytes) status {
+		return C.plasmid_gossiper_report(gossiper, text)
+	})
+}
+
+// PollClose ends the membership, and closes the host. It returns true when that is done. Until
+// then, keep the gossiper running, and call it again after each Transmit.
+//
+// A host with a file stays a member, and the others show it as stopped. Any other host leaves. The
+// close ends when a member has confirmed the host's state, or after eight seconds. While that state
+// is still on its way, it lasts up to five minutes.
+//
+// The error is [ErrUnconfirmed] if shared writes or messages of a host without a file may be lost.
+// The host is closed even after an error.
+func (g *Gossiper) PollClose() (bool, error) {
+	var isOver C.uint32_t
+	err := g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_poll_close(gossiper, &isOver)
+	})
+	if isOver != 0 || err != nil {
+		// This ends the calls that wait in Go.
+		err = errors.Join(err, g.host.Close())
+	}
+	return isOver != 0, err
 }
 
 // HasLeft reports whether the program can stop after [Host.Leave], or after [Host.Close] of a host

@@ -55,9 +55,6 @@ func Restore(snapshot []byte, options Options) (*Host, error) {
 func createHost(
 	options Options, create func(*C.plasmid_config, **C.plasmid_host) status,
 ) (*Host, error) {
-	if err := options.checkForHost(); err != nil {
-		return nil, err
-	}
 	config := options.config("")
 	defer C.plasmid_config_free(config)
 	var handle *C.plasmid_host
@@ -232,6 +229,14 @@ func (h *Host) SetSecrets(secrets ...string) error {
 	}
 	return h.callAlone(func(host *C.plasmid_host) status {
 		return C.plasmid_host_set_secrets(host, &slices[0], C.size_t(len(secrets)))
+	})
+}
+
+// SetSecretsFile is like [Host.SetSecrets], with the secrets in a file. It has the form of
+// [Options.SecretsFile]. After an error, the host keeps its secrets.
+func (h *Host) SetSecretsFile(path string) error {
+	return h.callAlone(func(host *C.plasmid_host) status {
+		return C.plasmid_host_set_secrets_file(host, chars(path), size(path))
 	})
 }
 

@@ -135,9 +135,13 @@ func (n *Node) shortText(read func(*C.plasmid_node, []byte, *C.size_t) status) s
 // Problems returns what is wrong now, such as a seed that fails or a file that cannot be written.
 // A closed node has one problem, which says so.
 func (n *Node) Problems() []string {
-	text, err := n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
+	return problemsOf(n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
 		return C.plasmid_node_problems_bytes(node, text)
-	})
+	}))
+}
+
+// problemsOf splits the lines of the library. An error is the only problem.
+func problemsOf(text string, err error) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}

@@ -11,21 +11,23 @@ import (
 	"time"
 )
 
-// Options configure a node or a host. A field with its zero value keeps the default.
+// Options configure a node, a host, or a gossiper together with its host. A field with its zero
+// value keeps the default. A field that cannot apply is an error.
 type Options struct {
 	// Cluster is the name of the cluster. A node needs one.
 	Cluster string
-	// ID is unique in the cluster. A host without a node needs one. The default of a node is the id
-	// in its file, or else its hostname and port.
+	// ID is unique in the cluster. A host without a node needs one. The default of a node or a
+	// gossiper is the id in its file. Or else it is a node's hostname and port, and a gossiper's
+	// address after a random prefix.
 	ID string
 
-	// Seeds are where a node looks for its cluster, besides this machine: addresses, DNS names, or
-	// "file:PATH".
+	// Seeds are where to look for the cluster: addresses, DNS names, or "file:PATH". A node also
+	// looks on its machine. A gossiper takes names and files only on UDP.
 	Seeds []string
 	// Listen is the address on which a node listens, or "none". The default is the first free port
 	// from 7527: on all interfaces with a secret, and otherwise on loopback.
 	Listen string
-	// Advertise is the address that peers connect to, if the node cannot detect it.
+	// Advertise is the address at which the others reach this member, if it cannot detect that.
 	Advertise string
 	// Zone is the zone of this machine, such as "eu-west-1a". A change enters each zone once.
 	Zone string
@@ -47,9 +49,13 @@ type Options struct {
 	// Relaxed lets writes return before they are in the file at Path.
 	Relaxed bool
 
-	// FailureTimeout is how long this node can be frozen or unreachable before the others count it
-	// as failed. The default is 10 s, and the range is from 2 s to 10 minutes.
+	// FailureTimeout is how long this member can be frozen or unreachable before the others count
+	// it as failed. The default is 10 s. A node takes 2 s to 10 minutes.
 	FailureTimeout time.Duration
+	// Interval, Budget and BytesPerSecond are those of [GossiperOptions].
+	Interval       time.Duration
+	Budget         int
+	BytesPerSecond uint64
 	// EvictAfter is how long a member can be silent before it is evicted. A negative time means
 	// never. The default is an hour for a node, and never for a host without a node.
 	EvictAfter time.Duration
@@ -102,6 +108,15 @@ func (o *Options) byName() map[string]string {
 	if o.FailureTimeout != 0 {
 		all["failure_timeout_ms"] = strconv.FormatUint(uint64(millis(o.FailureTimeout)), 10)
 	}
+	if o.Interval != 0 {
+		all["interval_ms"] = strconv.FormatInt(o.Interval.Milliseconds(), 10)
+	}
+	if o.Budget != 0 {
+		all["budget"] = strconv.Itoa(o.Budget)
+	}
+	if o.BytesPerSecond != 0 {
+		all["bytes_per_second"] = strconv.FormatUint(o.BytesPerSecond, 10)
+	}
 	if o.EvictAfter != 0 {
 		all["evict_after_ms"] = strconv.FormatUint(uint64(millis(o.EvictAfter)), 10)
 	}
@@ -109,18 +124,7 @@ func (o *Options) byName() map[string]string {
 	return all
 }
 
-// checkForHost refuses addresses. The C library accepts them for hosts, where they have no effect.
-func (o *Options) checkForHost() error {
-	named := o.byName()
-	for _, name := range []string{"listen", "advertise", "seeds", "failure_timeout_ms"} {
-		if _, isSet := named[name]; isSet || name == "seeds" && len(o.Seeds) > 0 {
-			return invalid("the option %s is only for nodes: call NewNode", name)
-		}
-	}
-	return nil
-}
-
-// config returns the options for the library. Only for a node is the id one of them. The config
+// config returns the options for the library. For a plain host, the id is none of them. The config
 // keeps the first error of a setter, and the call that uses the config returns it.
 func (o *Options) config(id string) *C.plasmid_config {
 	var config *C.plasmid_config

@@ -24,6 +24,10 @@ func (h *Host) waitFor(ctx context.Context, poll func() error) error {
 		select {
 		case <-news:
 		case <-ctx.Done():
+			// The reason may have changed since the last news.
+			if last := holding(&h.watcher.woken, poll); errors.Is(last, ErrTimedOut) {
+				err = last
+			}
 			return interrupted(ctx, err)
 		}
 	}

@@ -19,14 +19,16 @@
  *
  * A gossiper: the library picks the peers, and your program carries the datagrams. It needs no
  * thread. See examples/c/udp.c.
- *   plasmid_host_new, plasmid_gossiper_new           create a host, and its gossiper
- *   plasmid_gossiper_add_seed                        name an address of the cluster
+ *   plasmid_gossiper_from_config                     create it, with the options in a config
+ *   plasmid_gossiper_on_udp                          the same for UDP, with names as seeds
+ *   plasmid_gossiper_host                            get its host
  *   plasmid_gossiper_transmit                        get the datagrams to send
  *   plasmid_gossiper_timeout                         learn how long to wait for a datagram
  *   plasmid_gossiper_receive                         pass a datagram in
  *   plasmid_host_set, plasmid_host_get_from          write an own key, and read that of a member
  *   plasmid_shared_set, plasmid_shared_get           write and read a shared key
- *   plasmid_host_leave, plasmid_gossiper_has_left    leave, and learn when you can stop
+ *   plasmid_gossiper_is_ready                        learn whether it has the state of its cluster
+ *   plasmid_gossiper_poll_close                      leave, and learn when you can stop
  *
  * A plain host: your program picks the peers, and carries the bytes. See examples/two_hosts.c.
  *   plasmid_host_new                                 create it
@@ -94,7 +96,7 @@ typedef int32_t plasmid_status;
 typedef struct plasmid_host plasmid_host;
 
 /**
- * The options for a node, or for a host without a node. A config is thread-safe.
+ * The options for a node, a gossiper or a plain host. A config is thread-safe.
  *
  * A new node or host copies the options, so the config can then be reused, changed or freed.
  *
@@ -115,7 +117,8 @@ typedef struct plasmid_config plasmid_config;
  *
  * Errors, none of which changes the file:
  * - The error of the first setter that failed on `config`, if any.
- * - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes or gossipers, such as `seeds`.
+ *   See `plasmid_gossiper_from_config`.
  * - `PLASMID_LIMIT`: the id or an option is out of range.
  * - `PLASMID_IN_USE`: another host has the file open.
  * - `PLASMID_STORE`: the file cannot be read or written.
@@ -347,7 +350,8 @@ typedef struct {
    */
   size_t budget;
   /**
-   * The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
+   * The time between two rounds that this member starts, from 10 ms to a day. Default: a second,
+   * or a tenth of a shorter `failure_timeout_ms`.
    */
   uint64_t interval_ms;
   /**
@@ -452,7 +456,8 @@ plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
 
 /**
  * Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
- * arrives and nothing is written. They are at most 1,000.
+ * arrives and nothing is written. They are at most 1,000, and 0 after the start of a wait for
+ * confirmations.
  */
 PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
 
@@ -460,8 +465,8 @@ PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *goss
  * Set `*flag` to 1 if the host has the members and the keys of its cluster, and to 0 otherwise. It
  * stays ready.
  *
- * The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
- * does not become ready, unless it is one of its seeds.
+ * By default, the first hosts of a cluster are ready after three seconds. A host whose seeds are
+ * all silent does not become ready, unless it is one of its seeds.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_is_ready(const plasmid_gossiper *gossiper,
@@ -478,6 +483,68 @@ plasmid_status plasmid_gossiper_is_ready(const plasmid_gossiper *gossiper,
 PLASMID_API
 plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
                                          uint32_t *flag);
+
+/**
+ * End the membership, and close the host. `*flag` receives 1 when that is done. Until then, keep
+ * the gossiper running, and call this again whenever you have sent all its datagrams.
+ *
+ * A host with a file stays a member, and the others show it as stopped. Any other host leaves. The
+ * close ends when a member has confirmed the host's state, or after eight seconds. While that
+ * state is still on its way, it lasts up to five minutes.
+ *
+ * Errors, after which the host is closed:
+ * - `PLASMID_UNCONFIRMED`: shared writes or messages of a host without a file may be lost.
+ * - The errors of `plasmid_host_leave` and `plasmid_host_close`.
+ */
+PLASMID_API plasmid_status plasmid_gossiper_poll_close(plasmid_gossiper *gossiper, uint32_t *flag);
+
+/**
+ * Tell the gossiper that a datagram could not be sent to `address`. `reason` is a text such as
+ * that of strerror(). The host warns of it at most once a minute, and the datagram counts as lost.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_on_send_error(plasmid_gossiper *gossiper,
+                                              const void *address,
+                                              size_t address_len,
+                                              const void *reason,
+                                              size_t reason_len);
+
+/**
+ * Create a gossiper and its host from the options in `config`, such as `seeds`, `interval_ms`,
+ * `failure_timeout_ms` and `secrets`. `plasmid_config_read_env` sets them from the environment.
+ * The option `advertise` is the address at which the other members reach this one.
+ *
+ * Free `*gossiper` with `plasmid_gossiper_free`, even on failure.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `advertise` is missing, or the config has an option of nodes.
+ * - The errors of `plasmid_host_new` and `plasmid_gossiper_new`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_from_config(const plasmid_config *config,
+                                            plasmid_gossiper **gossiper);
+
+/**
+ * Like `plasmid_gossiper_from_config`, for a UDP socket that your program has bound to `local`.
+ * The option `advertise` is needed only if the others cannot call `local`.
+ *
+ * All addresses are numeric text, as in `10.0.0.7:7946` and `[fd00::7]:7946`. A seed can also be a
+ * DNS name or `file:PATH`, and its default port is that of `local`. The gossiper looks these up
+ * every ten seconds, in a short-lived thread.
+ *
+ * Returns `PLASMID_ADDRESS` for an invalid address, or if other machines can reach `local` and
+ * there is no secret.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_on_udp(const plasmid_config *config,
+                                       const void *local,
+                                       size_t local_len,
+                                       plasmid_gossiper **gossiper);
+
+/** Create a handle to the gossiper's host. Free `*host` with `plasmid_host_free`. */
+PLASMID_API
+plasmid_status plasmid_gossiper_host(const plasmid_gossiper *gossiper,
+                                     plasmid_host **host);
 
 /*
  * ---- Rules for all functions --------------------------------------------------------------------
@@ -2395,6 +2462,15 @@ plasmid_status plasmid_host_set_secrets(plasmid_host *host,
                                         size_t count);
 
 /**
+ * Like `plasmid_host_set_secrets`, but read the secrets from a file, as the option `secrets_file`
+ * does. A file that cannot be read gives `PLASMID_INVALID_ARGUMENT` too.
+ */
+PLASMID_API
+plasmid_status plasmid_host_set_secrets_file(plasmid_host *host,
+                                             const void *path,
+                                             size_t path_len);
+
+/**
  * Set whether a host with secrets also accepts unsealed messages (1) or refuses them (0).
  * Default: 0.
  *
@@ -2523,8 +2599,9 @@ typedef struct {
 } plasmid_counter;
 
 /**
- * Create an iterator over all counters of the gossiper: members by state, failing seeds, traffic
- * and refusals. Future versions may add names. Free `*counters` with `plasmid_counters_free`.
+ * Create an iterator over all counters of the gossiper: members by state, lag, keys, traffic,
+ * refusals and errors. Future versions may add names. Free `*counters` with
+ * `plasmid_counters_free`.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_counters(const plasmid_gossiper *gossiper,
@@ -2541,6 +2618,31 @@ plasmid_status plasmid_counters_next(plasmid_counters *counters,
 
 /** Free an iterator over counters. NULL is allowed. */
 PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
+
+/**
+ * Get the gossiper's counters in the text format of Prometheus. Serve the text with the content
+ * type `text/plain; version=0.0.4`. Free `*text` with `plasmid_bytes_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_metrics(const plasmid_gossiper *gossiper,
+                                        plasmid_bytes **text);
+
+/**
+ * Get the gossiper's current problems, each as one line that ends in a newline. The text is empty
+ * if there are none. A problem is, for example, a silent seed, a sender with another secret, a
+ * slow link, or members with different limits. Free `*text` with `plasmid_bytes_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_problems(const plasmid_gossiper *gossiper,
+                                         plasmid_bytes **text);
+
+/**
+ * Get a diagnostic report as JSON: the host's id, the counters, the members, the open channels,
+ * the current problems and the last warning of each kind. Free `*text` with `plasmid_bytes_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_report(const plasmid_gossiper *gossiper,
+                                       plasmid_bytes **text);
 
 /*
  * ---- Nodes --------------------------------------------------------------------------------------
@@ -3007,14 +3109,14 @@ plasmid_status plasmid_node_address(const plasmid_node *node,
  *
  * - `cluster` (text): The name of the cluster. A host refuses messages from other clusters. A node
  *   needs a name.
- * - `id` (text, only for nodes): The id of the node, unique in the cluster. By default, the id in
- *   its file, or else its hostname and port.
- * - `seeds` (list, only for nodes): Where to look for the cluster, besides this machine: addresses,
- *   DNS names, or `file:PATH`.
+ * - `id` (text, only for nodes): The id of the member, unique in the cluster. By default, the id in
+ *   its file. Or else a node's hostname and port, and a gossiper's address after a random prefix.
+ * - `seeds` (list, only for nodes): Where to look for the cluster: addresses, DNS names, or
+ *   `file:PATH`. A node also looks on its machine. A gossiper takes names and files only on UDP.
  * - `listen` (text, only for nodes): The address to listen on. By default, the first free port from
  *   7527: on all interfaces with a secret, and otherwise on loopback.
- * - `advertise` (text, only for nodes): The address that peers connect to, if the node cannot
- *   detect it.
+ * - `advertise` (text, only for nodes): The address at which the others reach this member, if it
+ *   cannot detect that.
  * - `zone` (text, only for nodes): The zone of this machine, such as `eu-west-1a`. A change enters
  *   each zone once.
  * - `gateway` (flag, only for nodes): Prefer this node for passing changes on to other machines and
@@ -3040,8 +3142,14 @@ plasmid_status plasmid_node_address(const plasmid_node *node,
  *   0.
  * - `keep_messages_ms` (number): How long a sender keeps its messages for the members that lack
  *   them. Give all members the same time. Default: 20s.
- * - `failure_timeout_ms` (number, only for nodes): How long this node can be frozen or unreachable
- *   before the others count it as failed, from 2s to 10m. Default: 10s.
+ * - `failure_timeout_ms` (number, only for nodes): How long this member can be frozen or
+ *   unreachable before the others count it as failed. A node takes 2s to 10m. Default: 10s.
+ * - `interval_ms` (number): The time between two rounds that a gossiper starts, from 10ms to a day.
+ *   By default, 1s, or a tenth of a shorter `failure_timeout_ms`.
+ * - `budget` (number): The maximum size of a datagram, by default 1200 bytes. Give all gossipers
+ *   the same.
+ * - `bytes_per_second` (number): The most that a gossiper sends on average, and about the most that
+ *   the others send to it. By default, there is no limit.
  * - `evict_after_ms` (number): Evict members that have been silent for this long, on a node at
  *   least 5s. 0 means never. Default: 1h for a node, 0 for a host without a node.
  * - `auto_compact` (flag): Remove replaced values and old records of deleted keys automatically.
@@ -3473,7 +3581,7 @@ plasmid_status plasmid_host_changes_with(const plasmid_host *host,
 
 /**
  * Like `plasmid_host_set_secrets`, but take the secrets as one text: each in hexadecimal digits,
- * with commas between them.
+ * with commas or line ends between them. A line that starts with `#` is a comment.
  */
 PLASMID_API
 plasmid_status plasmid_host_set_secrets_text(plasmid_host *host,

@@ -93,6 +93,20 @@ plasmid_status plasmid_gossiper_is_ready(const plasmid_gossiper *gossiper,
                                          uint32_t *flag);
 plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
                                          uint32_t *flag);
+plasmid_status plasmid_gossiper_poll_close(plasmid_gossiper *gossiper, uint32_t *flag);
+plasmid_status plasmid_gossiper_on_send_error(plasmid_gossiper *gossiper,
+                                              const void *address,
+                                              size_t address_len,
+                                              const void *reason,
+                                              size_t reason_len);
+plasmid_status plasmid_gossiper_from_config(const plasmid_config *config,
+                                            plasmid_gossiper **gossiper);
+plasmid_status plasmid_gossiper_on_udp(const plasmid_config *config,
+                                       const void *local,
+                                       size_t local_len,
+                                       plasmid_gossiper **gossiper);
+plasmid_status plasmid_gossiper_host(const plasmid_gossiper *gossiper,
+                                     plasmid_host **host);
 enum { PLASMID_OK = 0 };
 enum { PLASMID_NOT_FOUND = 1 };
 enum { PLASMID_BUFFER_TOO_SHORT = 2 };
@@ -544,6 +558,9 @@ plasmid_status plasmid_config_add_secret(plasmid_config *config,
 plasmid_status plasmid_host_set_secrets(plasmid_host *host,
                                         const plasmid_slice *secrets,
                                         size_t count);
+plasmid_status plasmid_host_set_secrets_file(plasmid_host *host,
+                                             const void *path,
+                                             size_t path_len);
 plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
                                                   uint32_t accept_unsealed);
 plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
@@ -579,6 +596,12 @@ plasmid_status plasmid_gossiper_counters(const plasmid_gossiper *gossiper,
 plasmid_status plasmid_counters_next(plasmid_counters *counters,
                                      plasmid_counter *counter);
 void plasmid_counters_free(plasmid_counters *counters);
+plasmid_status plasmid_gossiper_metrics(const plasmid_gossiper *gossiper,
+                                        plasmid_bytes **text);
+plasmid_status plasmid_gossiper_problems(const plasmid_gossiper *gossiper,
+                                         plasmid_bytes **text);
+plasmid_status plasmid_gossiper_report(const plasmid_gossiper *gossiper,
+                                       plasmid_bytes **text);
 typedef struct plasmid_node plasmid_node;
 plasmid_status plasmid_node_new(const void *id,
                                 size_t id_len,

@@ -250,6 +250,11 @@ impl fmt::Display for Error {
             Error::Limit { limit: Limit::Ttl, .. } => {
                 f.write_str("ttl_ms is 0, but a total lasts for at least 1 ms")
             }
+            Error::Limit { limit: Limit::FailureTimeout, value, max } if value < max => write!(
+                f,
+                "failure_timeout_ms is {value}, the minimum is {max}, which is two intervals: \
+                 lower interval_ms, or leave it out, so that it follows the timeout"
+            ),
             Error::Limit { limit, value, max } if value < max => {
                 write!(f, "{} is {value}, the minimum is {max}: raise this option", limit.name())
             }

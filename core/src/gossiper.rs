@@ -25,6 +25,7 @@
 //! | [`company`] | whether a host without a live member may still get one |
 //! | [`outlet`] | when the next datagram may leave |
 //! | [`readiness`] | whether the host has the state of its cluster |
+//! | [`freshness`] | how old its state may be, and whether a link is too slow |
 //! | [`report`] | what to tell the program |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
@@ -50,6 +51,7 @@ pub(crate) mod confirmation;
 mod congestion;
 mod connections;
 mod detector;
+mod freshness;
 mod member;
 mod members;
 mod outlet;
@@ -69,6 +71,7 @@ mod session;
 mod steps;
 mod transfer;
 
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -87,7 +90,7 @@ use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, farewell_ticket};
 use crate::gossiper::connections::Path;
 use crate::gossiper::detector::Detector;
-use crate::gossiper::member::Health;
+use crate::gossiper::freshness::Freshness;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::pulls::{Repeat, Running, Waiting};
@@ -95,7 +98,7 @@ use crate::gossiper::pushes::Pushes;
 use crate::gossiper::readiness::Readiness;
 use crate::gossiper::repeats::Repeats;
 use crate::gossiper::replies::Replier;
-use crate::gossiper::report::{GossiperMember, Traffic};
+use crate::gossiper::report::{GossiperMember, Reporter, Traffic};
 use crate::gossiper::schedule::{Schedule, Turn};
 use crate::gossiper::seeds::Seeds;
 use crate::gossiper::session::Surroundings;
@@ -108,15 +111,12 @@ use crate::round::terms::Terms;
 use crate::warnings::warning::Warning;
 use crate::wire::call::StartStage;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::Kind;
+use crate::wire::message::{Kind, Message};
 use crate::wire::packet::Packet;
 use crate::wire::short::{ShortId, short_id};
 
 /// By default, a host keeps the program's broadcasts for at least this many intervals.
 const KEPT_ROUNDS: u64 = 20;
-
-/// A host warns if it is not ready after this many failure timeouts.
-const READY_TIMEOUTS: u64 = 6;
 
 /// The number of members that a host asks at a time to confirm that it has left.
 const FAREWELLS: usize = 3;
@@ -157,19 +157,20 @@ pub struct Gossiper {
     detector: Detector,
     seeds: Seeds,
     calls: Calls,
-    catch_up: Channels,
+    pub(crate) catch_up: Channels,
     pub(crate) confirmations: Confirmations,
     pushes: Pushes,
     repeats: Repeats,
     outlet: Outlet,
     readiness: Readiness,
+    freshness: Freshness,
     traffic: Traffic,
     waiting: Waiting,
     clock: CallClock,
     schedule: Schedule,
-    now: u64,
+    pub(crate) now: u64,
     /// The earliest time at which the gossiper has work to do.
-    due: u64,
+    pub(crate) due: u64,
     /// The time at which the gossiper has noticed that its host is closed.
     stopped_at: Option<u64>,
 }
@@ -212,6 +213,7 @@ impl Gossiper {
             confirmations: Confirmations::default(),
             outlet: Outlet::new(pace),
             readiness: Readiness::new(pace),
+            freshness: Freshness::new(pace),
             traffic: Traffic::default(),
             waiting: Waiting::default(),
             clock: CallClock::new(pace),
@@ -220,6 +222,11 @@ impl Gossiper {
             due: 0,
             stopped_at: None,
         })
+    }
+
+    /// The address at which the other members reach this one.
+    pub fn address(&self) -> &[u8] {
+        &self.detector.own_card().card().address
     }
 
     /// Adds an address at which a member may be found. The next `transmit` calls it, even if it is
@@ -258,7 +265,14 @@ impl Gossiper {
         self.traffic.datagrams_in += 1;
         self.traffic.bytes_in += datagram.len() as u64;
         let result = check_address(sender).and_then(|()| self.on_datagram(host, datagram, sender));
-        result.inspect_err(|error| note_refused(host, error))
+        result.inspect_err(|error| {
+            host.note_refused(error);
+            // Noise lacks a seal too, but only a real message points to a host without the secret.
+            let noise =
+                if *error == Error::Unsealed { Message::decode(datagram).err() } else { None };
+            let error = noise.unwrap_or(*error);
+            host.add_warning(Warning::DroppedDatagram { sender: sender.into(), error });
+        })
     }
 
     /// Returns the next address and the datagram to send there. Call this until it returns `None`:
@@ -284,21 +298,42 @@ impl Gossiper {
 
     /// Whether the host has the members and the keys of its cluster. It stays ready.
     ///
-    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
-    /// silent does not become ready, unless it is one of its seeds.
+    /// By default, the first hosts of a cluster are ready after three seconds. A host whose seeds
+    /// are all silent does not become ready, unless it is one of its seeds.
     pub fn is_ready(&self) -> bool {
         self.readiness.stage() == StartStage::Ready
     }
 
     /// Returns all members that have not left or been evicted, including this host, sorted by id.
     pub fn members(&self, host: &Host) -> Vec<GossiperMember> {
-        report::members(host.view(), &self.members)
+        self.reporter(host).members()
     }
 
     /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
     /// `bytes_in`. Later versions can add names.
     pub fn counters(&self, host: &Host) -> Vec<(&'static str, u64)> {
-        report::counters(host, &self.traffic, self.seeds.failing(&self.pace, self.now).count())
+        self.reporter(host).sample().counters()
+    }
+
+    /// Returns a message for each current problem, such as a silent seed, a sender with another
+    /// secret, a slow link, or members with different limits.
+    pub fn problems(&self, host: &Host) -> Vec<String> {
+        self.reporter(host).problems()
+    }
+
+    pub(crate) fn reporter<'a>(&'a self, host: &'a Host) -> Reporter<'a> {
+        Reporter {
+            host,
+            pace: &self.pace,
+            members: &self.members,
+            detector: &self.detector,
+            seeds: &self.seeds,
+            catch_up: &self.catch_up,
+            readiness: &self.readiness,
+            freshness: &self.freshness,
+            traffic: &self.traffic,
+            now: self.now,
+        }
     }
 
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
@@ -351,6 +386,10 @@ impl Gossiper {
         }
     }
 
+    pub(crate) fn reaches_a_seed(&self) -> bool {
+        self.seeds.has_working(|it| self.members.is_in_reach(it) && !self.calls.is_repeating(it))
+    }
+
     pub(crate) fn is_out_of_reach(&self, member: ShortId) -> bool {
         self.members.undoubted(member).is_some() && !self.members.is_callable(member)
     }
@@ -393,11 +432,12 @@ impl Gossiper {
 
     fn on_packet(&mut self, host: &mut Host, packet: Packet<'_>, path: Path, len: usize) {
         let (catch_up, outlet, around) = &mut self.channels(host);
-        let result = catch_up.receive(around, outlet, packet, path);
+        let result = catch_up.receive(around, outlet, packet, &path);
         self.calls.on_packet(len, self.now);
         match result {
-            Ok(Some(TransferOutcome::CaughtUp { stage, .. })) => {
-                self.readiness.on_complete_round(stage, self.now)
+            Ok(Some(TransferOutcome::CaughtUp { started_at, stage, .. })) => {
+                self.readiness.on_complete_round(stage, self.now);
+                self.freshness.on_complete_round(started_at);
             }
             Ok(Some(TransferOutcome::Confirmed(confirmation))) => {
                 self.confirmations.add(host, confirmation)
@@ -411,7 +451,10 @@ impl Gossiper {
             }
             Ok(Some(TransferOutcome::Unproven) | None) => {}
             // The packet itself was valid, and may have completed other messages before.
-            Err(error) => note_refused(host, &error),
+            Err(error) => {
+                host.note_refused(&error);
+                host.add_warning(Warning::DroppedDatagram { sender: path.address, error });
+            }
         }
     }
 
@@ -490,8 +533,9 @@ impl Gossiper {
     }
 
     fn replier(&mut self) -> Replier<'_> {
+        let slow_source = self.freshness.slow_source();
         let Gossiper { pace, rng, members, detector, calls, outlet, now, .. } = self;
-        Replier { pace: *pace, rng, members, detector, calls, outlet, now: *now }
+        Replier { pace: *pace, rng, members, detector, calls, outlet, slow_source, now: *now }
     }
 
     /// The called address leads to this host itself, or to another process with its id.
@@ -519,8 +563,14 @@ impl Gossiper {
         if has_gossiper {
             self.members.meet(host.view(), message.sender.short, &call.callee.address, self.now);
         }
+        if let Some(member) = self.members.get_mut(message.sender.short) {
+            member.slow_source = arrival.slow_source();
+        }
         if message.kind == Kind::SynAck && !host.has_stopped {
             self.traffic.rounds += 1;
+            if arrival.is_complete(answer) {
+                self.freshness.on_complete_round(self.now.saturating_sub(call.callee.trip_ms));
+            }
             steps::follow_corrected_clock(host, message);
             if !answer.cx.has_skipped {
                 let lacks_ledger = arrival.offers_ledger(host.view());
@@ -656,16 +706,14 @@ impl Gossiper {
             }
             self.start_rounds(host);
             self.repeat_pushes(&host.data);
-            self.detector.own_card().check(host);
-            if self.members.live().is_empty() && self.members.has_any(Health::Failed) {
-                host.add_warning(Warning::Alone);
-            }
+            self.freshness.on_interval(&self.members, self.catch_up.oldest_pull(), self.now);
+            self.warn(host);
         }
         if is_round_due || self.now >= self.schedule.watch_due() {
             self.watch_neighbours();
         }
         self.say_farewell(host);
-        self.update_readiness(host, is_round_due);
+        self.update_readiness(host);
         host.is_searching = !self.is_ready();
         self.push(&mut host.data);
         self.caller().send_attempts(host);
@@ -675,6 +723,20 @@ impl Gossiper {
         // A relay delays its push until a pull ends, and `transmit` may just have ended one.
         self.push(&mut host.data);
         self.due = self.next_due(host);
+    }
+
+    /// Warns of the problems that show in no single datagram.
+    fn warn(&self, host: &mut Host) {
+        self.detector.own_card().check(host);
+        if self.members.have_all_failed() {
+            host.add_warning(Warning::Alone);
+        }
+        if self.readiness.is_late(self.now) {
+            host.add_warning(Warning::NotReady);
+        }
+        if let Some(warning) = self.reporter(host).slow_links() {
+            host.add_warning(warning);
+        }
     }
 
     fn next_due(&self, host: &Host) -> u64 {
@@ -735,12 +797,9 @@ impl Gossiper {
         }
     }
 
-    fn update_readiness(&mut self, host: &mut Host, may_warn: bool) {
+    fn update_readiness(&mut self, host: &Host) {
         if self.is_ready() {
             return;
-        }
-        if may_warn && self.now > READY_TIMEOUTS * self.pace.timeout_ms {
-            host.add_warning(Warning::NotReady);
         }
         self.readiness.follow_source(host.view(), self.now);
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
@@ -837,10 +896,4 @@ impl Gossiper {
             now: self.now,
         }
     }
-}
-
-/// Counts a message that the gossiper drops, and warns of it.
-fn note_refused(host: &mut Host, error: &Error) {
-    host.note_refused(error);
-    host.add_warning(Warning::DroppedDatagram(*error));
 }

@@ -42,8 +42,11 @@ use crate::wire::short::ShortId;
 pub use crate::control::Control;
 pub use crate::data::outbox::Source;
 pub use crate::gossiper::confirmation::Confirmation;
+pub use crate::gossiper::report::ChannelReport;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::host::steps::{Applied, Opening};
+pub use crate::monitoring::limits::{changed_limits, limit_disagreements, limit_lines};
+pub use crate::monitoring::metrics::{Carrier, HostSample, Sample};
 pub use crate::round::lack::{Lack, Lacks};
 pub use crate::round::terms::{StreamTerms, Terms};
 pub use crate::stream::cursor::Mark;
@@ -339,6 +342,18 @@ impl Host {
         checks::set_aside(&self.data.state).as_ref().map(Warning::to_string)
     }
 
+    /// Describes what is wrong with the host's state: values that are set aside, and totals near
+    /// their limits.
+    pub fn problems(&self) -> Vec<String> {
+        let totals = self.room_of_totals().into_iter().filter_map(|room| room.problem());
+        self.set_aside_problem().into_iter().chain(totals).collect()
+    }
+
+    /// Returns the last warning about each subject, oldest first, after its age in milliseconds.
+    pub fn last_warnings(&self) -> impl Iterator<Item = (u64, &Warning)> {
+        self.warnings.last(self.data.state.env.elapsed_ms)
+    }
+
     fn run_checks(&mut self) {
         let parts =
             HostParts { state: &self.data.state, identity: &self.identity, totals: &self.totals };
@@ -620,6 +635,36 @@ impl Gossiper {
     /// Whether this host has found that it cannot call a live member.
     pub fn cannot_call(&self, member: ShortId) -> bool {
         self.is_out_of_reach(member)
+    }
+
+    /// Returns the numbers for monitoring.
+    pub fn sample(&self, host: &Host) -> Sample {
+        self.reporter(host).sample()
+    }
+
+    /// Describes the open channels.
+    pub fn open_channels(&self, host: &Host) -> Vec<ChannelReport> {
+        self.reporter(host).channels()
+    }
+
+    /// The time for which the gossiper has run, until its last call.
+    pub const fn running_ms(&self) -> u64 {
+        self.now
+    }
+
+    /// Whether some seed is this host itself, or leads to a member that answers.
+    pub fn has_working_seed(&self) -> bool {
+        self.reaches_a_seed()
+    }
+
+    /// Makes the timeout zero, because the host has written.
+    pub const fn on_write(&mut self) {
+        self.due = self.now;
+    }
+
+    /// Whether a channel is bringing the host's state to a member that should confirm it.
+    pub fn is_handing_over(&self) -> bool {
+        self.catch_up.is_confirming_any()
     }
 
     /// Takes the confirmation in the last received datagram.

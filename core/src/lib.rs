@@ -60,6 +60,7 @@ mod host;
 pub mod internal;
 mod maps;
 mod messages;
+mod monitoring;
 #[doc(hidden)]
 pub mod persist;
 mod random;

@@ -120,6 +120,15 @@ auto create(void (*release)(Made*), Function function, Handle* handle, Arguments
   return owned;
 }
 
+/// Split a text in which each line ends in a newline.
+inline std::vector<std::string> lines(const std::string& text) {
+  std::vector<std::string> all;
+  for (std::size_t at = 0; at < text.size(); at += all.back().size() + 1) {
+    all.push_back(text.substr(at, text.find('\n', at) - at));
+  }
+  return all;
+}
+
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
 inline std::uint64_t ms(std::chrono::milliseconds time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(time.count());

@@ -44,22 +44,29 @@ class Gossiper {
   /// Start to gossip for a host that has no node and no other gossiper. The other members reach it
   /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new, and
   /// PLASMID_LIMIT for more than 1,024 seeds.
-  Gossiper(Host& host, View address, const GossiperOptions& options = {}) {
-    std::set<std::string> others(options.seeds.begin(), options.seeds.end());
-    others.erase(std::string(static_cast<const char*>(address.data()), address.size()));
-    // Beyond this number, add_seed would replace seeds of the same list.
-    if (others.size() > 1024) {
-      detail::fail(Error(PLASMID_LIMIT, "seeds must have at most 1024 addresses"));
-    }
-    const plasmid_gossiper_options numbers = {
-        options.budget, detail::ms(options.interval), options.bytes_per_second,
-        detail::ms(options.failure_timeout),
-        options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
-    auto made = detail::create(plasmid_gossiper_free, plasmid_gossiper_new, host.handle(),
-                               address.data(), address.size(), &numbers);
-    handle_.reset(made.release());
+  Gossiper(Host& host, View address, const GossiperOptions& options = {})
+      : handle_(make(host, address, options)), host_(make_host(handle())) {
     for (const auto& seed : options.seeds) add_seed(seed);
   }
+
+  /// Create a gossiper and its host from options such as `seeds`, `failure_timeout_ms` and
+  /// `secrets`. The option `advertise` is the address at which the other members reach it. Throws
+  /// the errors of plasmid_gossiper_from_config.
+  explicit Gossiper(const Config& config) : Gossiper(make(config)) {}
+
+  /// Like that constructor, for a UDP socket that is bound to `local`, such as "10.0.0.7:7946". A
+  /// seed can be a DNS name. See plasmid_gossiper_on_udp.
+  [[nodiscard]] static Gossiper on_udp(const Config& config, View local) {
+    plasmid_gossiper* made = nullptr;
+    const auto status =
+        plasmid_gossiper_on_udp(detail::handle_of(config), local.data(), local.size(), &made);
+    return Gossiper(own(status, made));
+  }
+
+  /// The gossiper's host, for reading and writing the cluster's state.
+  [[nodiscard]] Host& host() noexcept { return host_; }
+  /// The gossiper's host, read-only.
+  [[nodiscard]] const Host& host() const noexcept { return host_; }
 
   /// Add an address at which a member may be found. The next transmit() calls it, even if it is a
   /// seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
@@ -94,6 +101,12 @@ class Gossiper {
     }
   }
 
+  /// Tell the gossiper that a datagram could not be sent. The host warns at most once a minute.
+  void on_send_error(View address, View reason) {
+    check(plasmid_gossiper_on_send_error(handle(), address.data(), address.size(), reason.data(),
+                                         reason.size()));
+  }
+
   /// The time from the last call until transmit() has work, if nothing arrives and nothing is
   /// written. It is at most a second.
   [[nodiscard]] std::chrono::milliseconds timeout() const {
@@ -115,6 +128,25 @@ class Gossiper {
     return detail::counters(plasmid_gossiper_counters, handle());
   }
 
+  /// The counters in the text format of Prometheus. Serve them with the content type
+  /// "text/plain; version=0.0.4".
+  [[nodiscard]] std::string metrics() const { return text(plasmid_gossiper_metrics); }
+
+  /// A message for each current problem. See plasmid_gossiper_problems.
+  [[nodiscard]] std::vector<std::string> problems() const {
+    return detail::lines(text(plasmid_gossiper_problems));
+  }
+
+  /// A diagnostic report as JSON. See plasmid_gossiper_report.
+  [[nodiscard]] std::string report() const { return text(plasmid_gossiper_report); }
+
+  /// End the membership, and close the host. Returns true when that is done. Until then, keep the
+  /// gossiper running, and call this again after each transmit(). Throws PLASMID_UNCONFIRMED if
+  /// shared writes or messages may be lost. See plasmid_gossiper_poll_close.
+  [[nodiscard]] bool poll_close() {
+    return detail::number<std::uint32_t>(plasmid_gossiper_poll_close, handle()) != 0;
+  }
+
   /// Whether the program can stop after Host::leave, or after Host::close of a host with a file.
   /// See plasmid_gossiper_has_left.
   [[nodiscard]] bool has_left() const {
@@ -125,9 +157,54 @@ class Gossiper {
   [[nodiscard]] plasmid_gossiper* handle() const noexcept { return handle_.get(); }
 
  private:
+  using Handle = detail::Owned<plasmid_gossiper, plasmid_gossiper_free>;
+
+  explicit Gossiper(Handle made) : handle_(std::move(made)), host_(make_host(handle())) {}
+
+  static Handle own(plasmid_status status, plasmid_gossiper* made) {
+    Handle gossiper(made);
+    detail::check(status, made);
+    return gossiper;
+  }
+
+  static Handle make(const Config& config) {
+    plasmid_gossiper* made = nullptr;
+    const auto status = plasmid_gossiper_from_config(detail::handle_of(config), &made);
+    return own(status, made);
+  }
+
+  static Handle make(Host& host, View address, const GossiperOptions& options) {
+    std::set<std::string> others(options.seeds.begin(), options.seeds.end());
+    others.erase(std::string(static_cast<const char*>(address.data()), address.size()));
+    // Beyond this number, add_seed would replace seeds of the same list.
+    if (others.size() > 1024) {
+      detail::fail(Error(PLASMID_LIMIT, "seeds must have at most 1024 addresses"));
+    }
+    const plasmid_gossiper_options numbers = {
+        options.budget, detail::ms(options.interval), options.bytes_per_second,
+        detail::ms(options.failure_timeout),
+        options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
+    auto made = detail::create(plasmid_gossiper_free, plasmid_gossiper_new, host.handle(),
+                               address.data(), address.size(), &numbers);
+    return Handle(made.release());
+  }
+
+  static Host make_host(const plasmid_gossiper* gossiper) {
+    return Host::adopt(
+        detail::create(plasmid_host_free, plasmid_gossiper_host, gossiper).release());
+  }
+
+  std::string text(plasmid_status (*get)(const plasmid_gossiper*, plasmid_bytes**)) const {
+    const auto bytes = detail::create(plasmid_bytes_free, get, handle());
+    plasmid_slice slice;
+    detail::check(plasmid_bytes_data(bytes.get(), &slice), bytes.get());
+    return detail::string(slice);
+  }
+
   void check(plasmid_status status) const { detail::check(status, handle()); }
 
-  detail::Owned<plasmid_gossiper, plasmid_gossiper_free> handle_;
+  Handle handle_;
+  Host host_;
 };
 
 }  // namespace plasmid

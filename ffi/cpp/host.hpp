@@ -203,6 +203,11 @@ class Host {
     check(plasmid_host_set_secrets(handle(), slices.data(), slices.size()));
   }
 
+  /// Like set_secrets(), with the secrets in a file. It has the form of the option `secrets_file`.
+  void set_secrets_file(View path) {
+    check(plasmid_host_set_secrets_file(handle(), path.data(), path.size()));
+  }
+
   /// Leave the cluster. This empties the host's own map, and refuses writes to it until renew().
   ///
   /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few

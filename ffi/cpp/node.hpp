@@ -166,12 +166,7 @@ class Node {
 
   /// A message for each current problem. See plasmid_node_problems.
   [[nodiscard]] std::vector<std::string> problems() const {
-    const std::string lines = *detail::text(plasmid_node_problems, handle());
-    std::vector<std::string> problems;
-    for (std::size_t at = 0; at < lines.size(); at += problems.back().size() + 1) {
-      problems.push_back(lines.substr(at, lines.find('\n', at) - at));
-    }
-    return problems;
+    return detail::lines(*detail::text(plasmid_node_problems, handle()));
   }
 
   /// The four counters about the node's traffic.

@@ -88,7 +88,7 @@ pub unsafe extern "C" fn plasmid_node_problems_bytes(
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
     from_c!(Ref(node), Out(text));
-    node.create(text, |node| Ok(problem_lines(node).into_bytes()))
+    node.create(text, |node| Ok(problem_lines(node.problems()).into_bytes()))
 }
 
 /// Like `plasmid_node_report`, but return the text as a `plasmid_bytes`.

@@ -27,7 +27,7 @@ pub const PLASMID_DIGESTS_PLAIN: u32 = 1;
 /// Summarise the host's state as a sketch whenever one fits in the message. For tests.
 pub const PLASMID_DIGESTS_SKETCH: u32 = 2;
 
-/// The options for a node, or for a host without a node. A config is thread-safe.
+/// The options for a node, a gossiper or a plain host. A config is thread-safe.
 ///
 /// A new node or host copies the options, so the config can then be reused, changed or freed.
 ///
@@ -69,12 +69,6 @@ impl Object for LockedSettings {
     fn acquire(&self) -> Outcome<MutexGuard<'_, Draft>> {
         self.0.lock().map_err(|_| Failure::panicked())
     }
-}
-
-/// Removes the addresses, which a host ignores, so that one config can serve a node and a host.
-pub(crate) fn without_addresses(mut settings: Settings) -> Settings {
-    ["seeds", "listen", "advertise"].into_iter().for_each(|name| settings.unset(name));
-    settings
 }
 
 /// Creates the handle of a host or a node from `config`. A NULL config means the default options.

@@ -93,7 +93,7 @@ pub unsafe extern "C" fn plasmid_host_close(host: *mut plasmid_host) -> plasmid_
     host.call(|host| Ok(host.close()?))
 }
 
-fn path_of(path: &Input<'_>) -> Outcome<PathBuf> {
+pub(crate) fn path_of(path: &Input<'_>) -> Outcome<PathBuf> {
     if path.bytes()?.contains(&0) {
         return Err(Failure::invalid("the path contains a zero byte"));
     }

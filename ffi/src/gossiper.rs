@@ -8,12 +8,10 @@ use std::time::Duration;
 use plasmid::{Error, Gossiper, GossiperConfig, Host};
 
 use crate::boundary::{Buffer, Input, Out, from_c};
+use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
-use crate::metrics::{counter_named, plasmid_counters};
-use crate::monitor::{plasmid_members, push_member};
 use crate::participant::millis;
-use crate::rows::Rows;
 use crate::status::{Failure, Outcome, plasmid_status};
 use crate::write::own_time;
 
@@ -36,6 +34,14 @@ pub(crate) struct LockedGossiper {
     state: Mutex<GossiperState>,
 }
 
+impl From<Gossiper> for LockedGossiper {
+    fn from(gossiper: Gossiper) -> Self {
+        let host = gossiper.host().clone();
+        let state = GossiperState { gossiper, pending: VecDeque::new() };
+        LockedGossiper { host, state: Mutex::new(state) }
+    }
+}
+
 impl Object for LockedGossiper {
     type Guard<'a> = MutexGuard<'a, GossiperState>;
 
@@ -49,7 +55,7 @@ impl Object for LockedGossiper {
 }
 
 pub(crate) struct GossiperState {
-    gossiper: Gossiper,
+    pub(crate) gossiper: Gossiper,
     /// The addresses and datagrams that the program has not taken yet.
     pending: VecDeque<(Vec<u8>, Vec<u8>)>,
 }
@@ -60,7 +66,8 @@ pub(crate) struct GossiperState {
 pub struct plasmid_gossiper_options {
     /// The maximum size of a datagram, the same for all members. Default: `PLASMID_DATAGRAM_BYTES`.
     pub budget: usize,
-    /// The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
+    /// The time between two rounds that this member starts, from 10 ms to a day. Default: a second,
+    /// or a tenth of a shorter `failure_timeout_ms`.
     pub interval_ms: u64,
     /// The most that this member sends on average, and about the most that the others send to it.
     /// Default: no limit.
@@ -81,7 +88,7 @@ impl plasmid_gossiper_options {
         if self.budget > 0 {
             config.budget = self.budget;
         }
-        config.interval = time(self.interval_ms).unwrap_or(config.interval);
+        config.interval = Duration::from_millis(self.interval_ms);
         config.bytes_per_second = self.bytes_per_second;
         config.failure_timeout = time(self.failure_timeout_ms);
         config.evict_after = match self.evict_after_ms {
@@ -120,10 +127,61 @@ pub unsafe extern "C" fn plasmid_gossiper_new(
         )
     };
     host.create(gossiper, |host| {
-        let gossiper = Gossiper::new(host, options.unwrap_or_default().config(address.bytes()?))?;
-        let state = GossiperState { gossiper, pending: VecDeque::new() };
-        Ok(LockedGossiper { host: host.clone(), state: Mutex::new(state) })
+        Ok(Gossiper::new(host, options.unwrap_or_default().config(address.bytes()?))?.into())
     })
+}
+
+/// Create a gossiper and its host from the options in `config`, such as `seeds`, `interval_ms`,
+/// `failure_timeout_ms` and `secrets`. `plasmid_config_read_env` sets them from the environment.
+/// The option `advertise` is the address at which the other members reach this one.
+///
+/// Free `*gossiper` with `plasmid_gossiper_free`, even on failure.
+///
+/// Errors:
+/// - `PLASMID_INVALID_ARGUMENT`: `advertise` is missing, or the config has an option of nodes.
+/// - The errors of `plasmid_host_new` and `plasmid_gossiper_new`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_from_config(
+    config: *const plasmid_config,
+    gossiper: *mut *mut plasmid_gossiper,
+) -> plasmid_status {
+    from_c!(Ref(config), Out(gossiper));
+    create_from_config(config, gossiper, |settings| Ok(settings.create_gossiper()?.into()))
+}
+
+/// Like `plasmid_gossiper_from_config`, for a UDP socket that your program has bound to `local`.
+/// The option `advertise` is needed only if the others cannot call `local`.
+///
+/// All addresses are numeric text, as in `10.0.0.7:7946` and `[fd00::7]:7946`. A seed can also be a
+/// DNS name or `file:PATH`, and its default port is that of `local`. The gossiper looks these up
+/// every ten seconds, in a short-lived thread.
+///
+/// Returns `PLASMID_ADDRESS` for an invalid address, or if other machines can reach `local` and
+/// there is no secret.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_on_udp(
+    config: *const plasmid_config,
+    local: *const c_void,
+    local_len: usize,
+    gossiper: *mut *mut plasmid_gossiper,
+) -> plasmid_status {
+    from_c!(Ref(config), Input(local, local_len), Out(gossiper));
+    create_from_config(config, gossiper, |settings| {
+        // A lookup of a name cannot be stopped, so its thread can outlive all handles.
+        crate::sys::stay_loaded();
+        let local = String::from_utf8_lossy(local.bytes()?);
+        Ok(settings.create_udp_gossiper(&local)?.into())
+    })
+}
+
+/// Create a handle to the gossiper's host. Free `*host` with `plasmid_host_free`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_host(
+    gossiper: *const plasmid_gossiper,
+    host: *mut *mut plasmid_host,
+) -> plasmid_status {
+    from_c!(Ref(gossiper), Out(host));
+    gossiper.create(host, |state| Ok(state.gossiper.host().clone()))
 }
 
 /// Free a gossiper. NULL is allowed. The host does not leave: see `plasmid_gossiper_has_left`.
@@ -243,7 +301,8 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
 }
 
 /// Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
-/// arrives and nothing is written. They are at most 1,000.
+/// arrives and nothing is written. They are at most 1,000, and 0 after the start of a wait for
+/// confirmations.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_timeout(
     gossiper: *const plasmid_gossiper,
@@ -260,8 +319,8 @@ pub unsafe extern "C" fn plasmid_gossiper_timeout(
 /// Set `*flag` to 1 if the host has the members and the keys of its cluster, and to 0 otherwise. It
 /// stays ready.
 ///
-/// The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
-/// does not become ready, unless it is one of its seeds.
+/// By default, the first hosts of a cluster are ready after three seconds. A host whose seeds are
+/// all silent does not become ready, unless it is one of its seeds.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_is_ready(
     gossiper: *const plasmid_gossiper,
@@ -286,45 +345,42 @@ pub unsafe extern "C" fn plasmid_gossiper_has_left(
     gossiper.get(flag, |state| Ok((state.pending.is_empty() && state.gossiper.has_left()?).into()))
 }
 
-/// Create an iterator over all members that have not left or been evicted, including this host,
-/// sorted by id. Free `*members` with `plasmid_members_free`.
+/// End the membership, and close the host. `*flag` receives 1 when that is done. Until then, keep
+/// the gossiper running, and call this again whenever you have sent all its datagrams.
+///
+/// A host with a file stays a member, and the others show it as stopped. Any other host leaves. The
+/// close ends when a member has confirmed the host's state, or after eight seconds. While that
+/// state is still on its way, it lasts up to five minutes.
+///
+/// Errors, after which the host is closed:
+/// - `PLASMID_UNCONFIRMED`: shared writes or messages of a host without a file may be lost.
+/// - The errors of `plasmid_host_leave` and `plasmid_host_close`.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn plasmid_gossiper_members(
-    gossiper: *const plasmid_gossiper,
-    members: *mut *mut plasmid_members,
+pub unsafe extern "C" fn plasmid_gossiper_poll_close(
+    gossiper: *mut plasmid_gossiper,
+    flag: *mut u32,
 ) -> plasmid_status {
-    from_c!(Ref(gossiper), Out(members));
-    gossiper.create(members, |state| {
-        let mut rows = Rows::new();
-        for member in state.gossiper.members()? {
-            push_member(&mut rows, &member.id, member.state, member.address.as_deref());
-        }
-        Ok(Mutex::new(rows))
+    from_c!(Ref(gossiper), Out(flag));
+    gossiper.call(|mut state| {
+        let flag = flag.required()?;
+        flag.put(state.gossiper.poll_close()?.into());
+        Ok(())
     })
 }
 
-/// Get one counter by name, such as `"members_alive"`. To read several, use
-/// `plasmid_gossiper_counters`, because each call visits all members.
-///
-/// Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+/// Tell the gossiper that a datagram could not be sent to `address`. `reason` is a text such as
+/// that of strerror(). The host warns of it at most once a minute, and the datagram counts as lost.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn plasmid_gossiper_counter(
-    gossiper: *const plasmid_gossiper,
-    name: *const c_void,
-    name_len: usize,
-    value: *mut u64,
+pub unsafe extern "C" fn plasmid_gossiper_on_send_error(
+    gossiper: *mut plasmid_gossiper,
+    address: *const c_void,
+    address_len: usize,
+    reason: *const c_void,
+    reason_len: usize,
 ) -> plasmid_status {
-    from_c!(Ref(gossiper), Input(name, name_len), Out(value));
-    gossiper.get(value, |state| counter_named(state.gossiper.counters()?, name.bytes()?))
-}
-
-/// Create an iterator over all counters of the gossiper: members by state, failing seeds, traffic
-/// and refusals. Future versions may add names. Free `*counters` with `plasmid_counters_free`.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn plasmid_gossiper_counters(
-    gossiper: *const plasmid_gossiper,
-    counters: *mut *mut plasmid_counters,
-) -> plasmid_status {
-    from_c!(Ref(gossiper), Out(counters));
-    gossiper.create(counters, |state| Ok(Mutex::new(state.gossiper.counters()?.into_iter())))
+    from_c!(Ref(gossiper), Input(address, address_len), Input(reason, reason_len));
+    gossiper.call(|state| {
+        let reason = String::from_utf8_lossy(reason.bytes()?);
+        Ok(state.gossiper.on_send_error(address.bytes()?, &reason)?)
+    })
 }

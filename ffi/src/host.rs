@@ -5,7 +5,7 @@ use std::ffi::c_void;
 use plasmid::{Answer, Error, Host, core};
 
 use crate::boundary::{Buffer, CheckedBuffer, Input, Out, from_c};
-use crate::config::{create_from_config, plasmid_config, without_addresses};
+use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Concurrent, Inner, Ref, free, impl_handle, status_of};
 use crate::status::{Outcome, plasmid_status};
 
@@ -54,7 +54,8 @@ impl Ref<'_, plasmid_host> {
 ///
 /// Errors, none of which changes the file:
 /// - The error of the first setter that failed on `config`, if any.
-/// - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
+/// - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes or gossipers, such as `seeds`.
+///   See `plasmid_gossiper_from_config`.
 /// - `PLASMID_LIMIT`: the id or an option is out of range.
 /// - `PLASMID_IN_USE`: another host has the file open.
 /// - `PLASMID_STORE`: the file cannot be read or written.
@@ -68,9 +69,7 @@ pub unsafe extern "C" fn plasmid_host_new(
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
     from_c!(Input(id, id_len), Ref(config), Out(host));
-    create_from_config(config, host, |settings| {
-        Ok(without_addresses(settings).create_host(id.bytes()?)?)
-    })
+    create_from_config(config, host, |settings| Ok(settings.create_host(id.bytes()?)?))
 }
 
 /// Free a host. NULL is allowed.

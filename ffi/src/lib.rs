@@ -25,6 +25,7 @@ mod exit;
 #[cfg(feature = "forced-panic")]
 mod forced_panic;
 mod gossiper;
+mod gossiper_report;
 mod handle;
 mod host;
 mod iterate;
@@ -65,6 +66,7 @@ pub use exit::*;
 #[cfg(feature = "forced-panic")]
 pub use forced_panic::*;
 pub use gossiper::*;
+pub use gossiper_report::*;
 pub use host::*;
 pub use iterate::*;
 pub use limits::*;

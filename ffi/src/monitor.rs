@@ -253,12 +253,12 @@ pub unsafe extern "C" fn plasmid_node_problems(
     out_len: *mut usize,
 ) -> plasmid_status {
     from_c!(Ref(node), Buffer(out, out_cap, out_len));
-    node.call(|node| out.check()?.put(problem_lines(node).as_bytes()))
+    node.call(|node| out.check()?.put(problem_lines(node.problems()).as_bytes()))
 }
 
-pub(crate) fn problem_lines(node: &Node) -> String {
+pub(crate) fn problem_lines(problems: Vec<String>) -> String {
     // A problem can quote a path, which can contain a newline.
-    node.problems().into_iter().map(|text| text.replace('\n', "\\n") + "\n").collect()
+    problems.into_iter().map(|text| text.replace('\n', "\\n") + "\n").collect()
 }
 
 /// Get the statistics of a node. Pass `sizeof *stats` as `size`. The library writes at most that

@@ -6,6 +6,7 @@ use plasmid::{OptionValue, Secret, Settings, core, new_secret};
 
 use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::config::{plasmid_config, set};
+use crate::durable::path_of;
 use crate::handle::{Ref, catch, status_of};
 use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
@@ -95,7 +96,7 @@ pub unsafe extern "C" fn plasmid_host_set_secrets(
 }
 
 /// Like `plasmid_host_set_secrets`, but take the secrets as one text: each in hexadecimal digits,
-/// with commas between them.
+/// with commas or line ends between them. A line that starts with `#` is a comment.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_set_secrets_text(
     host: *mut plasmid_host,
@@ -108,6 +109,18 @@ pub unsafe extern "C" fn plasmid_host_set_secrets_text(
         settings.set_text("secrets", text.os_str()?)?;
         Ok(host.set_secrets(settings.config().secrets)?)
     })
+}
+
+/// Like `plasmid_host_set_secrets`, but read the secrets from a file, as the option `secrets_file`
+/// does. A file that cannot be read gives `PLASMID_INVALID_ARGUMENT` too.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_set_secrets_file(
+    host: *mut plasmid_host,
+    path: *const c_void,
+    path_len: usize,
+) -> plasmid_status {
+    from_c!(Ref(host), Input(path, path_len));
+    host.call(|host| Ok(host.set_secrets_file(path_of(&path)?)?))
 }
 
 /// Get the number of messages that the host has refused with `status`, which must be

@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 
 use crate::boundary::{Input, Out, from_c};
-use crate::config::{create_from_config, plasmid_config, without_addresses};
+use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
@@ -55,9 +55,7 @@ pub unsafe extern "C" fn plasmid_host_restore(
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
     from_c!(Input(data, data_len), Ref(config), Out(host));
-    create_from_config(config, host, |settings| {
-        Ok(without_addresses(settings).restore_host(data.bytes()?)?)
-    })
+    create_from_config(config, host, |settings| Ok(settings.restore_host(data.bytes()?)?))
 }
 
 /// Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`.

@@ -74,13 +74,15 @@
 
 /**
  * @typedef {object} NodeOnlyOptions
- * @property {import('./encoding.js').Word} [id] The id of the node, unique in the cluster. By
- *   default, the id in its file, or else its hostname and port.
- * @property {string[]} [seeds] Where to look for the cluster, besides this machine: addresses, DNS
- *   names, or `file:PATH`.
+ * @property {import('./encoding.js').Word} [id] The id of the member, unique in the cluster. By
+ *   default, the id in its file. Or else a node's hostname and port, and a gossiper's address after
+ *   a random prefix.
+ * @property {string[]} [seeds] Where to look for the cluster: addresses, DNS names, or `file:PATH`.
+ *   A node also looks on its machine. A gossiper takes names and files only on UDP.
  * @property {string} [listen] The address to listen on. By default, the first free port from 7527:
  *   on all interfaces with a secret, and otherwise on loopback.
- * @property {string} [advertise] The address that peers connect to, if the node cannot detect it.
+ * @property {string} [advertise] The address at which the others reach this member, if it cannot
+ *   detect that.
  * @property {string} [zone] The zone of this machine, such as `eu-west-1a`. A change enters each
  *   zone once.
  * @property {boolean} [gateway] Prefer this node for passing changes on to other machines and
@@ -89,8 +91,18 @@
  *   shared memory. Default: `true`.
  * @property {string} [dataDir] A directory that keeps the shared keys. All processes of a machine
  *   can use the same one.
- * @property {number} [failureTimeout] How long this node can be frozen or unreachable before the
- *   others count it as failed, from 2s to 10m. In milliseconds. Default: 10s.
+ * @property {number} [failureTimeout] How long this member can be frozen or unreachable before the
+ *   others count it as failed. A node takes 2s to 10m. In milliseconds. Default: 10s.
+ */
+
+/**
+ * @typedef {object} GossiperOnlyOptions
+ * @property {number} [interval] The time between two rounds that a gossiper starts, from 10ms to a
+ *   day. By default, 1s, or a tenth of a shorter `failureTimeout`. In milliseconds.
+ * @property {number} [budget] The maximum size of a datagram, by default 1200 bytes. Give all
+ *   gossipers the same.
+ * @property {number} [bytesPerSecond] The most that a gossiper sends on average, and about the most
+ *   that the others send to it. By default, there is no limit.
  */
 
 /**

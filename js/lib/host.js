@@ -400,7 +400,8 @@ class Host extends Maps {
     const names = ['version', 'peers', 'machines', 'timeout', 'signal']
     const { version, peers, machines = 0 } = checkOptions(options, names)
     const wait = native.beginWaitSeen(
-      this.#handle.host,
+      // A gossiper must ask its members.
+      this.#handle.forChange(),
       checkInteger('version', version),
       peers === 'all' ? undefined : checkInteger('peers', peers),
       peers === 'all',
@@ -428,6 +429,15 @@ class Host extends Maps {
    */
   setSecrets(secrets) {
     native.setSecrets(this.#handle.host, checkSecrets(secrets))
+  }
+
+  /**
+   * Like `setSecrets`, with the secrets in a file. It has the form of the option `secretsFile`. If
+   * the file cannot be read, or is invalid, this throws, and the host keeps its secrets.
+   * @param {string} path
+   */
+  setSecretsFile(path) {
+    native.setSecretsFile(this.#handle.host, checkType('path', path, 'string'))
   }
 
   /**

@@ -15,6 +15,7 @@ const { SharedMap } = require('./shared.js')
 const { DurableState, LocalState } = require('./state.js')
 const { Exchange, GossipStream } = require('./streams.js')
 const { Totals } = require('./totals.js')
+const { gossip, gossipFromEnv } = require('./udp.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./encoding.js').Word} Word */
@@ -66,6 +67,14 @@ const { Totals } = require('./totals.js')
  * @typedef {import('./gossiper.js').GossiperMember<E>} GossiperMember
  */
 /** @typedef {import('./gossiper.js').GossiperOptions} GossiperOptions */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./options.js').GossiperHostOptions<E>} GossiperHostOptions
+ */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./udp.js').UdpGossiper<E>} UdpGossiper
+ */
 /** @typedef {import('./publish.js').PublishOptions} PublishOptions */
 
 /**
@@ -93,6 +102,8 @@ exports.Publisher = Publisher
 exports.SharedMap = SharedMap
 exports.Totals = Totals
 exports.follow = follow
+exports.gossip = gossip
+exports.gossipFromEnv = gossipFromEnv
 exports.newSecret = newSecret
 // An alias for compatibility with plasmid 0.0.0.
 exports.State = LocalState

@@ -6,7 +6,7 @@ const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
 const { native } = require('./native.js')
 const { camelCase } = require('./option-table.js')
-const { nodeSettings } = require('./options.js')
+const { nodeSettings, variables } = require('./options.js')
 const { Publisher } = require('./publish.js')
 const { waitUntil } = require('./wait.js')
 
@@ -46,9 +46,7 @@ class FromEnvironment {
 function startNode(cluster, options) {
   if (!(cluster instanceof FromEnvironment))
     return native.startNode(nodeSettings(cluster, options), [])
-  // The addon cannot read the variables itself, because a `Worker` has its own copy of them.
-  const variables = Object.entries(process.env).map(([name, value]) => [name, `${value ?? ''}`])
-  return native.startNode(nodeSettings(cluster.cluster, options), variables)
+  return native.startNode(nodeSettings(cluster.cluster, options), variables())
 }
 
 /** Close all nodes synchronously. This runs when the process exits. */

@@ -16,7 +16,7 @@ const { refuseUnknown } = require('./unknown.js')
  * @property {string} description
  * @property {string} [hostDefault]
  * @property {string} [nodeDefault]
- * @property {('host' | 'node' | 'limit' | 'tests')[]} scopes
+ * @property {('host' | 'node' | 'gossiper' | 'limit' | 'tests')[]} scopes
  */
 
 /**
@@ -37,9 +37,9 @@ const OPTIONS = native
   .map((/** @type {Option} */ row) => ({ ...row, name: usualName(row.libraryName) }))
 
 /**
- * Check the options of a host or a node, and return them in the form that the addon takes. Warns
- * about unknown ones.
- * @param {'host' | 'node'} scope
+ * Check the options of a host, a node or a gossiper, and return them in the form that the addon
+ * takes. Refuses unknown ones.
+ * @param {'host' | 'node' | 'gossiper'} scope
  * @param {Record<string, any>} given
  * @param {string[]} own The options that the caller reads itself.
  * @param {Record<string, any>} fixed The values that come from elsewhere, and replace given ones.

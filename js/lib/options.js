@@ -1,5 +1,5 @@
 'use strict'
-// The options of hosts and nodes.
+// The options of hosts, nodes and gossipers.
 
 const { checkBytes, checkType, wrongType } = require('./arguments.js')
 const { checkEncoding, encodeName } = require('./encoding.js')
@@ -46,6 +46,33 @@ const { refuseUnknown } = require('./unknown.js')
  * @typedef {Omit<CommonOptions, 'cluster'> & import('./generated.js').NodeOnlyOptions &
  *   EncodingOption<E>} NodeOptions
  */
+
+/**
+ * The options of a gossiper that creates its host. All durations are in milliseconds.
+ * @template {Encoding} [E='utf8']
+ * @typedef {CommonOptions & import('./generated.js').HostOnlyOptions &
+ *   Pick<import('./generated.js').NodeOnlyOptions, 'id' | 'seeds' | 'advertise' | 'failureTimeout'>
+ *   & import('./generated.js').GossiperOnlyOptions & EncodingOption<E> & WarningOption
+ *   } GossiperHostOptions
+ */
+
+/**
+ * Return the variables of the environment, as `NAME=VALUE`. The addon cannot read them itself,
+ * because a `Worker` has its own copy of them.
+ */
+function variables() {
+  return Object.entries(process.env).map(([name, value]) => `${name}=${value ?? ''}`)
+}
+
+/**
+ * Check the options of a gossiper that creates its host, and convert them for the addon.
+ * @param {GossiperHostOptions<Encoding>} options
+ */
+function gossiperSettings(options) {
+  refuseOptions('a gossiper', options, { state: 'pass path to store its state in a file' })
+  if (options.onWarning !== undefined) checkType('onWarning', options.onWarning, 'function')
+  return translateOptions('gossiper', options, ['encoding', 'onWarning'], {})
+}
 
 /**
  * Create a host in the addon, opening its file if it has one.
@@ -108,7 +135,7 @@ function nodeSettings(cluster, options) {
 /**
  * Throw if `options` contains an unsupported option that is dangerous to ignore, because the host
  * would silently run without a file or without a secret.
- * @param {'a host' | 'a node'} subject
+ * @param {'a host' | 'a node' | 'a gossiper'} subject
  * @param {object} options
  * @param {Record<string, string>} fixes Maps each unsupported option to a hint for the error.
  */
@@ -119,6 +146,8 @@ function refuseOptions(subject, options, fixes) {
   }
 }
 
+exports.gossiperSettings = gossiperSettings
 exports.nodeSettings = nodeSettings
 exports.openHost = openHost
 exports.restoreHost = restoreHost
+exports.variables = variables

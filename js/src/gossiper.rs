@@ -1,7 +1,7 @@
 //! The gossiper, which `../lib/gossiper.js` wraps, and the states of members.
 
 use napi::Result;
-use napi::bindgen_prelude::BufferSlice;
+use napi::bindgen_prelude::{BufferSlice, Object};
 use napi_derive::napi;
 use plasmid::{Gossiper, GossiperConfig, MemberState};
 
@@ -9,7 +9,7 @@ use crate::error::js_error;
 use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::options::position;
+use crate::options::{self, position};
 use crate::value::{Bytes, Count, Name, Number, Raw};
 use crate::write::millis;
 
@@ -33,6 +33,21 @@ pub fn create_gossiper(
     config.failure_timeout = failure_timeout.map(millis);
     config.evict_after = evict_after.map(millis);
     Ok(Handle::new(Freeable::new(Gossiper::new(host.flush(), config).map_err(js_error)?)))
+}
+
+/// Creates a gossiper and its host. The environment `variables` override the options in `given`.
+#[napi(catch_unwind)]
+pub fn create_gossiper_with_host(
+    given: Object<'_>,
+    variables: Vec<String>,
+) -> Result<Handle<Freeable<Gossiper>>> {
+    let settings = options::read_with_variables(&given, &variables)?;
+    Ok(Handle::new(Freeable::new(settings.create_gossiper().map_err(js_error)?)))
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_host(gossiper: Handle<Freeable<Gossiper>>, is_text: bool) -> Result<Handle<Host>> {
+    gossiper.with(|gossiper| Ok(Handle::new(Host::new(gossiper.host().clone(), is_text))))
 }
 
 #[napi(catch_unwind)]
@@ -119,6 +134,39 @@ pub fn gossiper_counters(
 ) -> Result<Vec<(&'static str, Count)>> {
     let counters = gossiper.with(|gossiper| gossiper.counters())?;
     Ok(counters.into_iter().map(|(name, value)| (name, Count(value))).collect())
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_metrics(gossiper: Handle<Freeable<Gossiper>>) -> Result<String> {
+    gossiper.with(|gossiper| gossiper.metrics())
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_problems(gossiper: Handle<Freeable<Gossiper>>) -> Result<Vec<String>> {
+    gossiper.with(|gossiper| gossiper.problems())
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_report(gossiper: Handle<Freeable<Gossiper>>) -> Result<String> {
+    gossiper.with(|gossiper| gossiper.report())
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_on_send_error(
+    gossiper: Handle<Freeable<Gossiper>>,
+    address: Bytes,
+    reason: String,
+) -> Result<()> {
+    gossiper.with(|gossiper| gossiper.on_send_error(&*address, &reason))
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_poll_close(
+    gossiper: Handle<Freeable<Gossiper>>,
+    host: Handle<Host>,
+) -> Result<bool> {
+    host.flush();
+    gossiper.with(Gossiper::poll_close)
 }
 
 #[napi(catch_unwind)]

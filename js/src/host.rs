@@ -107,6 +107,11 @@ pub fn set_secrets(host: Handle<Host>, secrets: Vec<Bytes>) -> Result<()> {
 }
 
 #[napi(catch_unwind)]
+pub fn set_secrets_file(host: Handle<Host>, path: String) -> Result<()> {
+    host.host.set_secrets_file(path).map_err(js_error)
+}
+
+#[napi(catch_unwind)]
 pub fn new_secret() -> Result<String> {
     plasmid::new_secret().map_err(js_error)
 }

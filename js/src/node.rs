@@ -1,13 +1,15 @@
-//! Node-specific functions. For reads and writes, JavaScript uses the host from [`node_host`].
+//! The functions that need a network: nodes, and the start of a gossiper on UDP. For reads and
+//! writes, JavaScript uses the host from [`node_host`].
 
 use std::time::Duration;
 
 use napi::Result;
 use napi::bindgen_prelude::{Env, Object};
 use napi_derive::napi;
-use plasmid::{Node, NodeBuilder};
+use plasmid::{Gossiper, Node, NodeBuilder};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options;
@@ -17,15 +19,26 @@ use crate::value::{Count, Name, Number};
 /// Starts a node. The environment `variables` override the options in `given`. If the calling
 /// `Worker` ends, the handle is dropped, which closes the node.
 #[napi(catch_unwind)]
-pub fn start_node(given: Object<'_>, variables: Vec<(String, String)>) -> Result<Handle<Node>> {
-    let mut settings = options::read(&given)?;
-    settings.read_variables(variables).map_err(js_error)?;
+pub fn start_node(given: Object<'_>, variables: Vec<String>) -> Result<Handle<Node>> {
+    #[allow(unused_mut, reason = "only a debug build changes the settings")]
+    let mut settings = options::read_with_variables(&given, &variables)?;
     // The tests imitate a Mac with this variable: see `tools/make/like-a-mac`.
     #[cfg(debug_assertions)]
     if std::env::var_os("IMITATE_MAC").is_some() {
         settings.set("shared_memory", false).map_err(js_error)?;
     }
     NodeBuilder::from(settings).start().map(Handle::new).map_err(js_error)
+}
+
+/// Like `create_gossiper_with_host`, for a UDP socket that is bound to `local`.
+#[napi(catch_unwind)]
+pub fn create_udp_gossiper(
+    given: Object<'_>,
+    variables: Vec<String>,
+    local: String,
+) -> Result<Handle<Freeable<Gossiper>>> {
+    let settings = options::read_with_variables(&given, &variables)?;
+    Ok(Handle::new(Freeable::new(settings.create_udp_gossiper(&local).map_err(js_error)?)))
 }
 
 #[napi(catch_unwind)]

@@ -35,6 +35,7 @@ pub fn option_table() -> Vec<OptionRow> {
         let scopes = [
             option.is_for_host().then_some("host"),
             option.is_for_node().then_some("node"),
+            option.is_for_gossiper().then_some("gossiper"),
             option.is_limit().then_some("limit"),
             option.is_for_tests().then_some("tests"),
         ];
@@ -71,6 +72,14 @@ pub(crate) fn read(given: &Object<'_>) -> Result<Settings> {
             settings.set(name, value).map_err(js_error)?;
         }
     }
+    Ok(settings)
+}
+
+/// Like [`read`], but the `variables` override the options. Each has the form `NAME=VALUE`.
+pub(crate) fn read_with_variables(given: &Object<'_>, variables: &[String]) -> Result<Settings> {
+    let mut settings = read(given)?;
+    let variables = variables.iter().filter_map(|variable| variable.split_once('='));
+    settings.read_variables(variables).map_err(js_error)?;
     Ok(settings)
 }
 

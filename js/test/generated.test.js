@@ -77,6 +77,7 @@ test('the types of options and counters are up to date', async () => {
     typedef('CommonOptions', optionsOf(true, true)),
     typedef('HostOnlyOptions', optionsOf(true, false)),
     typedef('NodeOnlyOptions', optionsOf(false, true)),
+    typedef('GossiperOnlyOptions', optionsOf(false, false)),
     typedef('Stats', counters),
     'module.exports = {}\n',
   ].join('\n')

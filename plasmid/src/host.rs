@@ -360,9 +360,12 @@ impl Host {
     }
 
     /// Describes the current problem of the host's file, if any. Can block in a forked child.
-    #[cfg(feature = "node")]
     pub(crate) fn file_problem(&self) -> Option<String> {
         self.inner.committer()?.problem()
+    }
+
+    pub(crate) fn has_file(&self) -> bool {
+        self.inner.committer().is_some()
     }
 
     pub(crate) fn lock(&self) -> &Lock {
@@ -479,7 +482,6 @@ impl NodeParts {
         self.storage_errors.fetch_add(is_storage.into(), Ordering::Relaxed);
     }
 
-    #[cfg(feature = "node")]
     pub(crate) fn storage_errors(&self) -> u64 {
         self.storage_errors.load(Ordering::Relaxed)
     }

@@ -54,8 +54,11 @@ mod lock;
 mod options;
 mod process;
 mod receipts;
+mod report;
 mod store;
 mod sys;
+#[cfg(feature = "node")]
+mod udp;
 mod wake;
 
 #[doc(hidden)]

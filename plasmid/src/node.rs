@@ -3,17 +3,15 @@
 pub(crate) mod builder;
 mod card;
 mod engine;
-mod limits;
 mod mailbox;
 mod memory;
-mod metrics;
 pub(crate) mod net;
 mod network;
 mod options;
 mod report;
 pub(crate) mod ring;
 mod ring_end;
-mod seeds;
+pub(crate) mod seeds;
 #[cfg(test)]
 mod simulation;
 mod stats;

@@ -1,5 +1,5 @@
-//! The options of hosts and nodes by name. `table.rs` defines each of them once, for all bindings,
-//! the environment, the command and the docs.
+//! The options of hosts, nodes and gossipers by name. `table.rs` defines each of them once, for all
+//! bindings, the environment, the command and the docs.
 
 mod environment;
 pub(crate) mod info;

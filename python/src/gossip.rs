@@ -4,7 +4,7 @@ use pyo3::prelude::*;
 use pyo3::types::{IntoPyDict, PyDict};
 
 use crate::answer::answer;
-use crate::argument::{Bytes, Unsigned};
+use crate::argument::{Bytes, FilePath, Unsigned};
 use crate::config;
 use crate::error::CallError;
 use crate::host::Host;
@@ -98,6 +98,13 @@ impl Host {
     /// `[new]`. Finish each step on all hosts before you start the next one.
     fn set_secrets(&self, py: Python<'_>, secrets: Secrets) -> Result<(), CallError> {
         self.host.detached(py, |host| Ok(host.set_secrets(secrets.0)?))
+    }
+
+    /// Like `set_secrets`, with the secrets in a file, as for the option `secrets_file`.
+    ///
+    /// Raises `ValueError` if the file cannot be read, or is invalid. The secrets then stay.
+    fn set_secrets_file(&self, py: Python<'_>, path: FilePath) -> Result<(), CallError> {
+        self.host.detached(py, |host| Ok(host.set_secrets_file(path.0)?))
     }
 
     /// The number of messages that the host has refused, by reason: `"malformed"`, `"foreign"`

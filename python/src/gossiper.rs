@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid::{Error, GossiperConfig};
+use plasmid::{Error, GossiperConfig, Settings};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyType};
@@ -10,8 +10,9 @@ use pyo3::types::{IntoPyDict, PyDict, PyType};
 use crate::argument::{Bytes, Key, Unsigned, items};
 use crate::clock::checked_time;
 use crate::duration::Millis;
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::host::Host;
+use crate::options::Options;
 use crate::text::Text;
 use crate::threads::{HostHandle, Locked};
 
@@ -25,6 +26,8 @@ use crate::threads::{HostHandle, Locked};
 ///         send(address, datagram)
 ///     gossiper.timeout_ms()  # the time until the next `transmit`
 ///
+/// `plasmid.aio.gossip` does all that on a UDP socket. `from_env` also creates the host.
+///
 /// An address is 1 to 255 bytes that your program can send to. It has the type of the host's ids.
 /// The gossiper ticks its host. It is thread-safe, so a thread that has written a key can call
 /// `transmit` at once. In a forked child, it raises `ConflictError`.
@@ -35,7 +38,8 @@ use crate::threads::{HostHandle, Locked};
 /// - `address`: where the other members reach this one.
 /// - `seeds`: addresses at which members may be found. Give all members the same two or three.
 /// - `budget`: the maximum size of a datagram. It must be the same for all members.
-/// - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
+/// - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day. By
+///   default, that is a second, or a tenth of a shorter `failure_timeout_ms`.
 /// - `bytes_per_second`: the most that this member sends on average, and about the most that the
 ///   others send to it. 0 is no limit.
 /// - `failure_timeout_ms`: for how long this member can be silent before the others show it as
@@ -53,6 +57,8 @@ pub(crate) struct Gossiper {
     gossiper: Locked<plasmid::Gossiper>,
     /// Keeps the host open.
     host: HostHandle,
+    /// The same host, as the program sees it.
+    host_object: Py<Host>,
     address: Vec<u8>,
 }
 
@@ -69,6 +75,19 @@ impl FromPyObject<'_, '_> for Seeds {
 }
 
 impl Gossiper {
+    /// Returns the gossiper that `create` makes together with its host.
+    fn with_host(
+        py: Python<'_>,
+        Options { settings, output }: &Options,
+        create: impl FnOnce(&Settings) -> Result<plasmid::Gossiper, Error> + Send,
+    ) -> PyResult<Self> {
+        let gossiper = py.detach(|| catch_panic(|| Ok(create(settings)?)))?;
+        let host = HostHandle::new(gossiper.host().clone(), None, *output);
+        let host_object = Py::new(py, Host::wrap(py, host.clone(), settings)?)?;
+        let address = gossiper.address().to_vec();
+        Ok(Gossiper { gossiper: Locked::new(gossiper), host, host_object, address })
+    }
+
     /// Runs `work` without the GIL, after the calls of other threads.
     fn detached<R: Send>(
         &self,
@@ -90,7 +109,7 @@ impl Gossiper {
         host, address, *, seeds=None, budget=None, interval_ms=None, bytes_per_second=None,
         failure_timeout_ms=None, evict_after_ms=None,
     ))]
-    #[pyo3(text_signature = "(host, address, *, seeds=(), budget=1200, interval_ms=1000, \
+    #[pyo3(text_signature = "(host, address, *, seeds=(), budget=1200, interval_ms=None, \
                              bytes_per_second=0, failure_timeout_ms=None, evict_after_ms=None)")]
     #[expect(clippy::too_many_arguments, reason = "Python passes them by name")]
     fn new(
@@ -112,9 +131,56 @@ impl Gossiper {
         config.failure_timeout = failure_timeout_ms.map(time);
         config.evict_after = evict_after_ms.map(time);
         let py = host.py();
+        let host_object = host.clone().unbind();
         let host = host.get().host.clone();
         let gossiper = host.detached(py, |host| Ok(plasmid::Gossiper::new(host, config)?))?;
-        Ok(Gossiper { gossiper: Locked::new(gossiper), host, address: address.to_vec() })
+        Ok(Gossiper {
+            gossiper: Locked::new(gossiper),
+            host,
+            host_object,
+            address: address.to_vec(),
+        })
+    }
+
+    /// Create a gossiper and its `host` with the options of the environment: `PLASMID_ADVERTISE`,
+    /// `PLASMID_SEEDS`, `PLASMID_SECRETS` and so on. A variable overrides the argument of its name,
+    /// unless it is empty.
+    ///
+    /// The arguments are the options of `Host` and of `Gossiper`, with these differences:
+    ///
+    /// - `advertise` is the address at which the other members reach this one.
+    /// - `id` defaults to the id in the file, or else to the address after a random prefix.
+    /// - `path`, `relaxed` and `history` take the place of `state`.
+    ///
+    /// Raises `ValueError` for an invalid variable, and for one that only a node has.
+    #[staticmethod]
+    #[pyo3(signature = (**defaults))]
+    fn from_env(py: Python<'_>, defaults: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
+        let mut options = Options::new("Gossiper.from_env", defaults)?;
+        options.read_env(py)?;
+        Gossiper::with_host(py, &options, Settings::create_gossiper)
+    }
+
+    /// Create a gossiper and its host for `plasmid.aio.gossip`, whose socket is bound to `local`.
+    #[staticmethod]
+    #[pyo3(signature = (local, reads_env, /, **options))]
+    fn _on_udp(
+        py: Python<'_>,
+        local: &str,
+        reads_env: bool,
+        options: Option<&Bound<'_, PyDict>>,
+    ) -> PyResult<Self> {
+        let mut options = Options::new("gossip", options)?;
+        if reads_env {
+            options.read_env(py)?;
+        }
+        Gossiper::with_host(py, &options, |settings| settings.create_udp_gossiper(local))
+    }
+
+    /// The host for which this gossips.
+    #[getter]
+    fn host(&self, py: Python<'_>) -> Py<Host> {
+        self.host_object.clone_ref(py)
     }
 
     /// Add an address at which a member may be found. The next `transmit` calls it, even if it is a
@@ -176,16 +242,22 @@ impl Gossiper {
         Ok(datagrams.into_iter().map(|(to, bytes)| (self.host.output.wrap(to), bytes)).collect())
     }
 
+    /// Tell the gossiper that a datagram could not be sent to `address`. The host logs a warning
+    /// with the `reason` at most once a minute, and the datagram counts as lost.
+    fn on_send_error(&self, py: Python<'_>, address: Key, reason: &str) -> PyResult<()> {
+        self.detached(py, |gossiper| gossiper.on_send_error(&*address, reason))
+    }
+
     /// Return the milliseconds from the last call until `transmit` has work, if nothing arrives and
-    /// nothing is written. They are 0 to 1,000.
+    /// nothing is written. They are 0 to 1,000, and 0 after the start of a `wait_seen`.
     fn timeout_ms(&self, py: Python<'_>) -> PyResult<u64> {
         self.detached(py, |gossiper| Ok(gossiper.timeout().as_millis() as u64))
     }
 
     /// Whether the host has the members and the keys of its cluster. It stays ready.
     ///
-    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
-    /// silent does not become ready, unless it is one of its seeds.
+    /// By default, the first hosts of a cluster are ready after three seconds. A host whose seeds
+    /// are all silent does not become ready, unless it is one of its seeds.
     #[getter]
     fn is_ready(&self, py: Python<'_>) -> PyResult<bool> {
         self.detached(py, |gossiper| Ok(gossiper.is_ready()))
@@ -207,6 +279,39 @@ impl Gossiper {
     /// Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add some.
     fn counters<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
         self.detached(py, |gossiper| gossiper.counters())?.into_py_dict(py)
+    }
+
+    /// Return the numbers of `counters` as text for Prometheus (`text/plain; version=0.0.4`).
+    fn metrics(&self, py: Python<'_>) -> PyResult<String> {
+        self.detached(py, |gossiper| gossiper.metrics())
+    }
+
+    /// Return a message for each current problem, such as a silent seed, a sender with another
+    /// secret, a slow link, or members with different limits.
+    fn problems(&self, py: Python<'_>) -> PyResult<Vec<String>> {
+        self.detached(py, |gossiper| gossiper.problems())
+    }
+
+    /// Return metrics, members, open channels, problems and the last warning of each kind, as a
+    /// `dict` for JSON.
+    fn report<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        let report = self.detached(py, |gossiper| gossiper.report())?;
+        py.import("json")?.call_method1("loads", (report,))
+    }
+
+    /// End the membership, and close the host. Returns True when that is done. Until then, keep the
+    /// gossiper running, and call this again after each `transmit`.
+    ///
+    /// A host with a file stays a member, and the others show it as stopped. Any other host leaves.
+    /// The close ends when a member has confirmed the host's state, or after eight seconds. While
+    /// that state is still on its way, it lasts up to five minutes.
+    ///
+    /// Raises `UnconfirmedError` if shared writes or messages of a host without a file may be lost,
+    /// and the errors of `Host.leave` and `Host.close`. The host is closed even then.
+    fn poll_close(&self, py: Python<'_>) -> PyResult<bool> {
+        let result = self.detached(py, plasmid::Gossiper::poll_close);
+        self.host.log_new_warnings(py);
+        result
     }
 
     /// Whether the program can stop after `Host.leave`, or after `Host.close` of a host with a

@@ -86,9 +86,7 @@ impl Node {
         let mut options = Options::new("Node.from_env", defaults)?;
         let cluster = cluster.as_deref().unwrap_or_default();
         options.settings.set("cluster", cluster).map_err(CallError::from)?;
-        // Copy the variables with the GIL, because `os.environ` changes them under it.
-        let variables = plasmid::Settings::variables().unwrap_or_default();
-        py.detach(|| options.settings.read_variables(variables)).map_err(CallError::from)?;
+        options.read_env(py)?;
         Node::start(py, &options)
     }
 

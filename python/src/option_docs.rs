@@ -10,7 +10,7 @@ use crate::options::{is_duration, is_optional, takes};
 /// The width of a docstring, which the stubs indent by four columns.
 const COLUMNS: usize = 96;
 
-/// Return the name and the type annotation of each option of `"Host"` or `"Node"`.
+/// Return the name and the type of each option of `"Host"`, `"Node"` or `"Gossiper"`.
 #[pyfunction(name = "_option_types")]
 pub(crate) fn option_types(name: &str) -> Vec<(&'static str, String)> {
     let options = Settings::options().iter().filter(|option| takes(name, option));
@@ -38,7 +38,9 @@ pub(crate) fn document(host: &Bound<'_, PyType>, node: &Bound<'_, PyType>) -> Py
     append(host, "Options:", |one| of_host(one) && !one.is_limit() && !one.is_for_tests())?;
     append(host, "Limits, which all hosts of a cluster should share:", OptionInfo::is_limit)?;
     append(host, "Options for tests:", |one| of_host(one) && one.is_for_tests())?;
-    append(node, "Options, besides those of `plasmid.Host`:", |one| !of_host(one))
+    append(node, "Options, besides those of `plasmid.Host`:", |one| {
+        takes("Node", one) && !of_host(one)
+    })
 }
 
 fn append(

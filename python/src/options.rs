@@ -1,4 +1,4 @@
-//! Converts the keyword arguments of hosts and nodes, by the types in the crate's table of options.
+//! Converts the keyword arguments of constructors, by the types in the crate's table of options.
 
 use plasmid::{OptionInfo, OptionType, OptionValue, Settings};
 use pyo3::exceptions::PyTypeError;
@@ -28,10 +28,24 @@ pub(crate) fn takes(call: &str, option: &OptionInfo) -> bool {
     if call.starts_with("Node") {
         return option.is_for_node();
     }
+    if is_of_gossiper(call) {
+        return option.is_for_gossiper();
+    }
     option.is_for_host() && !IN_STATE.contains(&option.name())
 }
 
+fn is_of_gossiper(call: &str) -> bool {
+    call.starts_with("Gossiper") || call == "gossip"
+}
+
 impl Options {
+    /// Lets the variables of the environment override the options.
+    pub(crate) fn read_env(&mut self, py: Python<'_>) -> Result<(), CallError> {
+        // Copy the variables with the GIL, because `os.environ` changes them under it.
+        let variables = Settings::variables().unwrap_or_default();
+        Ok(py.detach(|| self.settings.read_variables(variables))?)
+    }
+
     /// Parses the keyword arguments of the Python function named `call`.
     pub(crate) fn new(call: &str, arguments: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
         crate::sys::guard_this_thread();
@@ -116,7 +130,11 @@ fn unknown(py: Python<'_>, call: &str, name: &str) -> PyErr {
             ": pass state=LocalState(history=...) or DurableState(path, ...)"
         }
         _ => {
-            let class = if call.starts_with("Node") { "Node" } else { "Host" };
+            let class = match call {
+                _ if call.starts_with("Node") => "Node",
+                _ if is_of_gossiper(call) => "Gossiper",
+                _ => "Host",
+            };
             &format!(
                 "; see help(plasmid.{class}){}",
                 suggestion(py, call, name).unwrap_or_default()
@@ -128,8 +146,16 @@ fn unknown(py: Python<'_>, call: &str, name: &str) -> PyErr {
 
 /// Returns a sentence about the option that an unknown `name` probably stands for, or nothing.
 fn suggestion(py: Python<'_>, call: &str, name: &str) -> PyResult<String> {
-    if name != "id" && Settings::option(name).is_ok_and(OptionInfo::is_for_node) {
-        return Ok(". Did you mean to create a plasmid.Node?".into());
+    if name != "id"
+        && let Ok(option) = Settings::option(name)
+        && !option.is_for_tests()
+    {
+        let class = match (option.is_for_node(), option.is_for_gossiper()) {
+            (true, true) => "Node or a plasmid.Gossiper",
+            (true, false) => "Node",
+            (false, _) => "Gossiper",
+        };
+        return Ok(format!(". Did you mean to create a plasmid.{class}?"));
     }
     let options = Settings::options().iter().filter(|option| takes(call, option));
     let names: Vec<_> = options.map(OptionInfo::name).chain(["encoding"]).collect();

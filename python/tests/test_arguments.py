@@ -222,7 +222,7 @@ REFUSALS: dict[type[Exception], list[tuple[Callable[[], object], str]]] = {
         (lambda: Host("a", relaxed=False), "argument 'relaxed': pass state=LocalState"),
         (lambda: Host("a", path="state"), "argument 'path': pass state="),
         (lambda: Host("a", seeds=[]), "unexpected keyword argument 'seeds'"),
-        (lambda: Host("a", seeds=[]), r"Did you mean to create a plasmid.Node\?$"),
+        (lambda: Host("a", seeds=[]), r"to create a plasmid.Node or a plasmid.Gossiper\?$"),
         (lambda: Host("a", encoding="json", text=False), "got both 'encoding' and 'text'"),
         (lambda: Host("a", secrets=[None]), "expected str or bytes as a secret, not NoneType"),
         (lambda: Host.restore(), ""),

@@ -78,7 +78,7 @@ def test_python_exchanges_a_binary_value_over_udp(
     own, other = (f"{name}:{port}" for port in ports)
     file.write_bytes(VALUE)
     peer = [*udp_example(prefix, language), other, own, file]
-    expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
+    expected = {"python": f"{other}: file is ", "peer": f":{ports[0]}: file is "}
     with (
         (prefix / "python").open("wb") as ours,
         (prefix / "peer").open("wb") as theirs,
@@ -157,7 +157,7 @@ def test_a_udp_member_tries_all_seeds_and_reports_one_error_of_sending(
     with logged(prefix / "seed", *debian, *seed), logged(prefix / "member", *debian, *member):
         wait_until(lambda: "9001: load is 17" in (prefix / "member").read_text())
     [error] = re.findall("cannot send to (.*)", (prefix / "member.err").read_text())
-    assert re.match(r"\[fd00::[23]\]:9001: .*unreachable", error)
+    assert re.match(r"'?\[fd00::[23]\]:9001'?: .*unreachable", error)
 
 
 @pytest.mark.parametrize("language", ["C", "Java", "Python"])

@@ -91,6 +91,7 @@ def with_options(source: str) -> str:
         typed_dict("_Options", "TypedDict", host)
         + typed_dict("_NodeOptions", "TypedDict", rest)
         + typed_dict("_AllNodeOptions", "_NodeOptions", keywords)
+        + typed_dict("_GossiperOptions", "TypedDict", dict(_native._option_types("Gossiper")))
     )
     pattern = r"(?<=# Generated: start\n).*(?=# Generated: end\n)"
     source, count = re.subn(pattern, classes, source, flags=re.DOTALL)

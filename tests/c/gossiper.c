@@ -46,6 +46,16 @@ static void wrong_arguments(plasmid_host *host) {
   INVALID(plasmid_host_mark(host, BYTES("b"), 0));
   INVALID(plasmid_host_mark(host, NULL, 1, PLASMID_MEMBER_FAILED));
   INVALID(plasmid_host_member_state(host, BYTES("a"), NULL));
+  FAILS(gossiper, plasmid_gossiper_from_config(NULL, &created));
+  FAILS(gossiper, plasmid_gossiper_on_udp(NULL, NULL, 1, &created));
+  FAILS_WITH(PLASMID_ADDRESS, gossiper, plasmid_gossiper_on_udp(NULL, BYTES("\xff"), &created));
+  FAILS(host, plasmid_gossiper_host(NULL, &created));
+  FAILS(bytes, plasmid_gossiper_metrics(NULL, &created));
+  FAILS(bytes, plasmid_gossiper_problems(NULL, &created));
+  FAILS(bytes, plasmid_gossiper_report(NULL, &created));
+  INVALID(plasmid_gossiper_poll_close(gossiper, NULL));
+  INVALID(plasmid_gossiper_on_send_error(gossiper, BYTES("b"), NULL, 1));
+  INVALID(plasmid_host_set_secrets_file(host, BYTES("/dev/null/secrets")));
   plasmid_gossiper_free(NULL);
 }
 
@@ -97,6 +107,22 @@ static void members_outlive_their_gossiper(void) {
   plasmid_members_free(members);
 }
 
+static void a_config_gives_the_seeds_and_the_host_outlives_the_gossiper(void) {
+  plasmid_config *config;
+  plasmid_host *host;
+  OK(plasmid_config_new(&config));
+  OK(plasmid_config_set_advertise(config, BYTES("here")));
+  OK(plasmid_config_add_seed(config, BYTES("there")));
+  OK(plasmid_gossiper_from_config(config, &gossiper));
+  plasmid_config_free(config);
+  OK(into_out(now, out, sizeof out, &len));
+  CHECK(IS("there", to, to_len));
+  OK(plasmid_gossiper_host(gossiper, &host));
+  plasmid_gossiper_free(gossiper);
+  OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
+  plasmid_host_free(host);
+}
+
 int main(void) {
   plasmid_host *host = new_host("a", NULL);
   now = (uint64_t)time(NULL) * 1000;
@@ -112,5 +138,6 @@ int main(void) {
   OK(plasmid_gossiper_has_left(gossiper, &flag));
   CHECK(flag == 0);
   members_outlive_their_gossiper();
+  a_config_gives_the_seeds_and_the_host_outlives_the_gossiper();
   return 0;
 }

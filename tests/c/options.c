@@ -81,14 +81,16 @@ static void secrets_come_from_a_file_or_keep_their_order(const char *dir) {
   }
 }
 
-static void a_host_ignores_addresses_and_an_empty_text_is_the_default(void) {
+static void a_host_refuses_addresses_and_an_empty_text_is_the_default(void) {
   plasmid_config *config = cluster_config();
-  OK(plasmid_config_add_seed(config, BYTES("127.0.0.1:1")));
-  OK(plasmid_config_set_listen(config, BYTES("127.0.0.1")));
-  OK(plasmid_config_set_advertise(config, BYTES("a name")));
   OK(plasmid_config_set_path(config, BYTES("/dev/null/state")));
   OK(plasmid_config_set_path(config, NULL, 0));
   plasmid_host_free(new_host("a", config));
+  OK(plasmid_config_add_seed(config, BYTES("127.0.0.1:1")));
+  OK(plasmid_config_set_advertise(config, BYTES("a name")));
+  plasmid_host *refused = NULL;
+  INVALID(plasmid_host_new(BYTES("a"), config, &refused));
+  plasmid_host_free(refused);
   OK(plasmid_config_set_advertise(config, NULL, 0));
   plasmid_node_free(start("a", config));
 }
@@ -136,7 +138,7 @@ int main(int argc, char **argv) {
   text_sets_every_type_of_option();
   invalid_text_gets_its_cause_and_sticks();
   secrets_come_from_a_file_or_keep_their_order(argv[1]);
-  a_host_ignores_addresses_and_an_empty_text_is_the_default();
+  a_host_refuses_addresses_and_an_empty_text_is_the_default();
   variables_override_the_defaults();
   an_error_names_the_variable();
   return 0;

@@ -336,7 +336,7 @@ void moving() {
 void gossipers() {
   plasmid::Host a("a"), b("b");
   plasmid::GossiperOptions options;
-  options.failure_timeout = std::chrono::seconds(1);
+  options.failure_timeout = options.interval = std::chrono::seconds(1);
   fails_with(PLASMID_LIMIT, "failure_timeout_ms", [&] { plasmid::Gossiper(a, "here", options); });
   options.interval = std::chrono::milliseconds(100);
   for (int seed = 0; seed <= 1024; seed++) options.seeds.push_back(std::to_string(seed));

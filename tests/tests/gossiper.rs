@@ -6,9 +6,11 @@ mod deletes;
 mod failures;
 mod leaving;
 mod membership;
+mod monitoring;
 mod readiness;
 mod rest;
 mod search;
+mod settings;
 mod sharing;
 mod strangers;
 mod traffic;
@@ -52,7 +54,8 @@ fn cluster_with(
     for at in 0..count {
         let mut options = options(at);
         change(&mut options);
-        interval_ms = options.interval.as_millis() as u64;
+        interval_ms =
+            if options.interval.is_zero() { 1000 } else { options.interval.as_millis() as u64 };
         net.add(Member::new(at, net.now_ms, config.clone(), options));
     }
     net.until(20 * interval_ms, |it| it.host.view().count() == count).expect("all have joined");

@@ -10,7 +10,7 @@ go-env := CGO_ENABLED=1 CC="$(CC)" GOTOOLCHAIN=local GOWORK=off
 # link take seconds.
 go-static := cd go && $(go-env) CGO_LDFLAGS="$(CURDIR)/target/debug/libplasmid_ffi.a"
 go-flags := -tags plasmid_static -ldflags=-s
-go-programs := ../examples/member.go ../examples/demo/process.go
+go-programs := ../examples/member.go ../examples/udp.go ../examples/demo/process.go
 
 # Builds the example that the tests start, and runs the tests. $(1) has further flags for both.
 define go-tests

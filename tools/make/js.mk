@@ -81,7 +81,8 @@ wasm-needs := Node.js and "rustup target add $(WASM_TARGET)"
 
 # On WebAssembly, all files of tests run except these. All their tests need a node, or they run
 # elsewhere. js/test/wasm/native-only.js lists the single tests that do not apply.
-not-on-wasm := environment exit generated node package page runtimes socket.io start %.browser
+not-on-wasm := environment exit generated node package page runtimes socket.io start udp \
+	%.browser
 all-on-wasm := $(filter-out $(not-on-wasm),$(basename $(basename $(notdir \
 	$(wildcard js/test/*.test.js)))))
 

@@ -3,13 +3,15 @@
 use crate::gossiper::call::{Call, Purpose};
 use crate::gossiper::catch_up::Answerer;
 use crate::gossiper::connections::Path;
+use crate::gossiper::readiness::has_compared_all;
 use crate::host::steps::Answer;
 use crate::round::packing::MAX_AMPLIFICATION;
 use crate::shared::sections;
 use crate::state::view::View;
-use crate::wire::call::StartStage;
+use crate::wire::call::{CallSection, StartStage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
+use crate::wire::short::ShortId;
 
 pub(super) struct ReceivedMessage<'a> {
     pub(super) message: Message<'a>,
@@ -67,6 +69,19 @@ impl ReceivedMessage<'_> {
         answer.again
             || is_loading && answer.cx.is_news
             || self.is_push() && (self.message.more.is_some() || answer.cx.has_skipped)
+    }
+
+    /// Whether the SynAck to a call has brought all that its sender had.
+    pub(super) fn is_complete(&self, answer: &Answer) -> bool {
+        self.message.more.is_none() && has_compared_all(&self.message) && !answer.cx.has_skipped
+    }
+
+    /// The host whose changes have long been waiting for the link to the sender of an answer.
+    pub(super) fn slow_source(&self) -> Option<ShortId> {
+        match Extensions::call(&self.message)? {
+            CallSection::Answer { slow_source, .. } => slow_source,
+            _ => None,
+        }
     }
 
     /// Whether the answer to a call has left something, and its sender accepts channels. This host

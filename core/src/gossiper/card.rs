@@ -9,6 +9,7 @@
 //! relays <short id in hexadecimal> ...
 //! misses <tag in hexadecimal>
 //! stopped
+//! limit <name> <value>
 //! ```
 
 use alloc::string::ToString;
@@ -25,8 +26,10 @@ use crate::wire::message::Message;
 use crate::wire::short::{ShortId, keyed_hash};
 
 /// This many doubts and relays fit on a card beside the longest address, and the version.
+/// Lines with limits take the place of some doubts.
 pub(super) const MAX_DOUBTS: usize = 200;
 pub(super) const MAX_RELAYS: usize = 4;
+pub(super) const DOUBT_BYTES: usize = 17;
 
 /// A hash of a doubted member's id, generation and version. Any write by that member changes its
 /// tag, and so refutes the doubt.

@@ -11,6 +11,7 @@ use crate::channel::{Channel, ChannelSettings};
 use crate::error::Error;
 use crate::gossiper::config::{LINK_PARTS, Pace};
 use crate::gossiper::connections::{Connection, Connections, Path};
+use crate::gossiper::freshness::Pull;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::session::Surroundings;
 use crate::gossiper::steps::stays;
@@ -45,7 +46,7 @@ pub(super) struct Answerer<'a> {
 }
 
 #[derive(Debug)]
-pub(super) struct Channels {
+pub(crate) struct Channels {
     pace: Pace,
     connections: Connections,
     /// The secret from which the ids of channels derive, and the number of ids so far.
@@ -102,14 +103,14 @@ impl Channels {
         around: &mut Surroundings<'_>,
         outlet: &mut Outlet,
         packet: Packet<'_>,
-        path: Path,
+        path: &Path,
     ) -> Result<Option<TransferOutcome>, Error> {
-        let Some(mut connection) = self.take_owner(&packet, &path) else {
+        let Some(mut connection) = self.take_owner(&packet, path) else {
             if let PacketBody::Open(offer) = packet.body
                 && packet.to == around.host.view().env.nonce
                 && stays(around.host)
             {
-                self.accept(around, outlet, offer, path);
+                self.accept(around, outlet, offer, path.clone());
             }
             return Ok(None);
         };
@@ -339,6 +340,19 @@ impl Channels {
 
     pub(super) fn is_confirming(&self, peer: ShortId) -> bool {
         self.connections.with(peer).any(|it| matches!(it.transfer.goal(), Some(Goal::Confirm(_))))
+    }
+
+    pub(crate) fn is_confirming_any(&self) -> bool {
+        self.connections.opened().any(|it| !it.is_pull())
+    }
+
+    pub(super) fn oldest_pull(&self) -> Option<Pull> {
+        let pull = self.connections.opened().find(|it| it.is_pull())?;
+        Some(Pull { peer: pull.transfer.peer()?, started_at: pull.channel.started_at() })
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Connection> {
+        self.connections.all()
     }
 
     pub(super) fn is_pulling(&self) -> bool {

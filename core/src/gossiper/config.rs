@@ -9,6 +9,11 @@ use crate::state::view::View;
 
 const DAY_MS: u64 = 24 * 3600 * 1000;
 
+const MIN_INTERVAL_MS: u64 = 10;
+
+/// The intervals that a host waits before it takes its cluster to be new.
+const QUIET_INTERVALS: u64 = 3;
+
 /// The highest failure timeout.
 pub(super) const MAX_TIMEOUT_MS: u64 = 30 * DAY_MS;
 
@@ -29,7 +34,8 @@ pub struct GossiperConfig {
     pub seeds: Vec<Vec<u8>>,
     /// The maximum size of a datagram. It must be the same for all members. Default: 1,200 bytes.
     pub budget: usize,
-    /// The time between two rounds that this member starts. Default: a second.
+    /// The time between two rounds that this member starts. Default: zero, which is a second, or a
+    /// tenth of a shorter `failure_timeout`.
     pub interval: Duration,
     /// The most that this member sends on average, and about the most that the others send to it.
     /// Default: 0, which is no limit.
@@ -50,7 +56,7 @@ impl GossiperConfig {
             address: address.as_ref().into(),
             seeds: Vec::new(),
             budget: 1200,
-            interval: Duration::from_secs(1),
+            interval: Duration::ZERO,
             bytes_per_second: 0,
             failure_timeout: None,
             evict_after: None,
@@ -67,13 +73,24 @@ impl GossiperConfig {
     pub(super) fn pace(&self, view: &View) -> Result<Pace, Error> {
         check_address(&self.address)?;
         let budget = view.syn_terms(self.budget)?.budget + view.env.config.seal_len();
-        let interval_ms = millis(self.interval);
-        Limit::Interval.check(interval_ms, 10, DAY_MS)?;
+        let usual_interval_ms = if self.interval.is_zero() { 1000 } else { millis(self.interval) };
+        Limit::Interval.check(usual_interval_ms, MIN_INTERVAL_MS, DAY_MS)?;
         let datagram_ms = transfer_ms(budget, self.bytes_per_second);
-        let usual_ms = (10 * interval_ms.max(datagram_ms)).clamp(10_000, MAX_TIMEOUT_MS);
+        let usual_ms = (10 * usual_interval_ms.max(datagram_ms)).clamp(10_000, MAX_TIMEOUT_MS);
         let timeout_ms = self.failure_timeout.map_or(usual_ms, millis);
+        let interval_ms = if self.interval.is_zero() {
+            (timeout_ms / 10).clamp(MIN_INTERVAL_MS, usual_interval_ms)
+        } else {
+            usual_interval_ms
+        };
         Limit::FailureTimeout.check(timeout_ms, 2 * interval_ms, MAX_TIMEOUT_MS)?;
-        Ok(Pace { budget, interval_ms, timeout_ms, bytes_per_second: self.bytes_per_second })
+        Ok(Pace {
+            budget,
+            interval_ms,
+            timeout_ms,
+            quiet_ms: QUIET_INTERVALS * usual_interval_ms,
+            bytes_per_second: self.bytes_per_second,
+        })
     }
 
     pub(super) fn eviction(&self, pace: &Pace) -> Option<Duration> {
@@ -97,6 +114,9 @@ pub(super) struct Pace {
     pub(super) budget: usize,
     pub(super) interval_ms: u64,
     pub(super) timeout_ms: u64,
+    /// How long a host waits for the calls of a running cluster before it founds a new one. A short
+    /// failure timeout does not shorten this, because the running members may not have it yet.
+    pub(super) quiet_ms: u64,
     pub(super) bytes_per_second: u64,
 }
 

@@ -46,12 +46,16 @@ pub(super) struct Detector {
     silent: Vec<Call>,
     /// The earliest time of the next pass. It visits all members, which is slow in a large cluster.
     next_look: u64,
+    /// The number of times that this host has found a member to have failed.
+    pub(super) verdicts: u64,
+    /// The number of doubts that their members have refuted, including those about this host.
+    pub(super) refuted: u64,
 }
 
 // The pass, which draws all conclusions from cards and from silence.
 impl Detector {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: &Pace) -> Self {
-        let mut own = OwnCard::new(address, pace);
+        let mut own = OwnCard::new(address, pace, &host.config().limits);
         own.publish(host, false);
         // Members restored from a file may have ended long ago, so mark them as suspect.
         let view = host.view();
@@ -70,6 +74,8 @@ impl Detector {
             seen: None,
             silent: Vec::new(),
             next_look: 0,
+            verdicts: 0,
+            refuted: 0,
         }
     }
 
@@ -146,7 +152,14 @@ impl Detector {
 
     /// Returns the members that are new or have a new version, and are not marked as alive.
     fn read_cards(&mut self, host: &mut Host, members: &mut Members, now: u64) -> Vec<ShortId> {
+        let doubted = self.doubts.iter().filter_map(|tag| members.tagged(*tag));
+        let doubted = Vec::from_iter(doubted.map(|it| (it.short, it.tag, it.life.known_since)));
         let unproven = members.read_cards(host.view(), now);
+        for (short, tag, known_since) in doubted {
+            // A new process with the same id does not show that the doubt was wrong.
+            let has_refuted = |it: &Member| it.tag != tag && it.life.known_since == known_since;
+            self.refuted += u64::from(members.get(short).is_some_and(has_refuted));
+        }
         follow_stops(host, members);
         self.own.prune_doubts(members);
         let cards = members.all().map(|member| &member.card).chain([self.own.card()]);
@@ -215,8 +228,13 @@ impl Detector {
 
     /// Writes this host's card if that has changed, or to refute a doubt.
     pub(super) fn publish(&mut self, host: &mut Host) {
-        let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(host.data.own()));
-        self.own.publish(host, is_doubted);
+        let is_doubted =
+            |host: &Host| !self.doubts.is_empty() && self.doubts.contains(&tag_of(host.data.own()));
+        let must_refute = is_doubted(host);
+        self.own.publish(host, must_refute);
+        if must_refute && !is_doubted(host) {
+            self.refuted += 1;
+        }
     }
 
     pub(super) const fn own_card(&self) -> &OwnCard {
@@ -301,6 +319,10 @@ impl Detector {
         }
         members.set_health(short, Health::Failed);
         mark(host, short, MemberState::Failed);
+        if let Some(member) = members.get_mut(short) {
+            member.verdict_at = Some(now);
+        }
+        self.verdicts += 1;
         Vec::new()
     }
 

@@ -56,6 +56,12 @@ pub(super) struct Member {
     pub(super) first_horizon: (u64, u64),
     /// The time of its last sign of life: an answer, also to a witness, or a new version.
     pub(super) heard_at: Option<u64>,
+    /// The time of its last answer to this host.
+    pub(super) answered_at: Option<u64>,
+    /// The time at which this host has last found it to have failed.
+    pub(super) verdict_at: Option<u64>,
+    /// The host whose changes have long been waiting for the link to it, by its last answer.
+    pub(super) slow_source: Option<ShortId>,
     pub(super) route: Route,
     /// The timeout for calls to the member. For a relay, this is the lowest failure timeout among
     /// itself and the members that name it, because a dead relay cannot report their deaths.
@@ -77,6 +83,9 @@ impl Member {
             life: Life { generation: copy.generation, known_since },
             first_horizon: (copy.generation, copy.horizon),
             heard_at: None,
+            answered_at: None,
+            verdict_at: None,
+            slow_source: None,
             spared_until: 0,
         }
     }
@@ -109,6 +118,7 @@ impl Member {
     pub(super) fn on_version(&mut self, card: Card, copy: &Replica, now: u64) {
         if self.life.generation != copy.generation {
             self.life = Life { generation: copy.generation, known_since: now };
+            self.slow_source = None;
         }
         // The host marks a new generation as alive, like a new member.
         let has_failed = copy.extras.member_state == MemberState::Failed;

@@ -244,6 +244,21 @@ impl Members {
         self.all().any(|member| member.health == health)
     }
 
+    /// The times of this host's verdicts `since` some time, on the members that were alive
+    /// together. So the lives of a crash loop count once.
+    pub(super) fn joint_verdicts(&self, since: u64) -> Vec<u64> {
+        let is_lost = |it: &&Member| it.health == Health::Failed && it.verdict_at >= Some(since);
+        let lost = || self.all().filter(is_lost);
+        let first_end = lost().map(|it| it.heard_at.unwrap_or(it.known_since)).min();
+        let joint = lost().filter(|it| Some(it.known_since) <= first_end);
+        joint.filter_map(|it| it.verdict_at).collect()
+    }
+
+    /// Whether all other members have failed.
+    pub(super) fn have_all_failed(&self) -> bool {
+        self.live.is_empty() && self.has_any(Health::Failed)
+    }
+
     /// The number of live members with a lower short id than this host's.
     pub(super) fn own_rank(&self) -> usize {
         self.live.partition_point(|other| *other < self.own)
@@ -289,7 +304,10 @@ impl Members {
 
     /// Records that a member has answered a call to `called`. Returns whether its address changes.
     pub(super) fn on_answer(&mut self, short: ShortId, called: &Callee, now: u64) -> bool {
-        let Some(Member { route, card, .. }) = self.all.get_mut(&short) else { return false };
+        let Some(Member { route, card, answered_at, .. }) = self.all.get_mut(&short) else {
+            return false;
+        };
+        *answered_at = Some(now);
         let is_other = route.address() != called.address;
         // A seed may lead to another member next time, so it replaces no address that works.
         let is_proof = !is_other || called.member.is_some() || route.is_broken();

@@ -1,20 +1,25 @@
 //! The card of this host: what goes onto it, and when it is published.
 
-use alloc::string::ToString;
+use alloc::format;
+use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::gossiper::card::{Card, MAX_DOUBTS, MAX_RELAYS, Tag, card_of};
+use crate::config::Limits;
+use crate::gossiper::card::{Card, DOUBT_BYTES, MAX_DOUBTS, MAX_RELAYS, Tag, card_of};
 use crate::gossiper::config::Pace;
 use crate::gossiper::member::Member;
 use crate::gossiper::members::Members;
 use crate::ground::membership::Status;
 use crate::host::Host;
+use crate::monitoring::limits::{changed_limits, limit_lines};
 use crate::warnings::warning::Warning;
 use crate::wire::short::ShortId;
 
 #[derive(Debug)]
 pub(super) struct OwnCard {
     card: Card,
+    /// The lines with the limits of this host, which follow those of `card`.
+    limit_lines: String,
     /// The card that this host has last published, and the host's generation at that time.
     published: Option<(Card, u64)>,
     /// The time from which another miss may replace the one on the card.
@@ -22,10 +27,15 @@ pub(super) struct OwnCard {
 }
 
 impl OwnCard {
-    pub(super) fn new(address: Vec<u8>, pace: &Pace) -> Self {
+    pub(super) fn new(address: Vec<u8>, pace: &Pace, limits: &Limits) -> Self {
         let Pace { timeout_ms, bytes_per_second, .. } = *pace;
         let card = Card { address, timeout_ms, bytes_per_second, ..Card::default() };
-        OwnCard { card, published: None, miss_ends_at: 0 }
+        OwnCard {
+            card,
+            limit_lines: limit_lines(&changed_limits(limits)),
+            published: None,
+            miss_ends_at: 0,
+        }
     }
 
     pub(super) const fn card(&self) -> &Card {
@@ -42,7 +52,7 @@ impl OwnCard {
         if is_current && !must_refute || own.status != Status::Present || host.has_stopped {
             return;
         }
-        match host.set_card(self.card.to_string().as_bytes()) {
+        match host.set_card(format!("{}{}", self.card, self.limit_lines).as_bytes()) {
             Ok(_) => self.published = Some((self.card.clone(), generation)),
             Err(error) => host.add_warning(Warning::CannotPublish(error)),
         }
@@ -74,17 +84,21 @@ impl OwnCard {
 
     /// Adds a doubt, if the card has room. Returns whether it has.
     pub(super) fn add_doubt(&mut self, tag: Tag) -> bool {
-        let has_room = self.card.doubts.len() < MAX_DOUBTS;
+        let has_room = self.has_room_for_doubt();
         if has_room {
             self.card.doubts.push(tag);
         }
         has_room
     }
 
+    const fn has_room_for_doubt(&self) -> bool {
+        self.card.doubts.len() + self.limit_lines.len().div_ceil(DOUBT_BYTES) < MAX_DOUBTS
+    }
+
     /// Removes the oldest doubt from a full card, unless it concerns a live member.
     pub(super) fn make_room_for_doubt(&mut self, members: &Members) {
         let is_open = |tag| members.tagged(tag).is_some_and(|it| it.health.is_live());
-        if self.card.doubts.len() == MAX_DOUBTS && !is_open(self.card.doubts[0]) {
+        if !self.has_room_for_doubt() && !is_open(self.card.doubts[0]) {
             self.card.doubts.remove(0);
         }
     }

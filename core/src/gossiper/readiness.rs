@@ -16,8 +16,8 @@ use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 use crate::wire::swept::Swept;
 
-/// The intervals that a host waits before it takes its cluster to be new.
-const QUIET_INTERVALS: u64 = 3;
+/// A host is late if it is not ready after this many failure timeouts.
+const READY_TIMEOUTS: u64 = 6;
 
 #[derive(Debug)]
 pub(super) struct Readiness {
@@ -64,6 +64,12 @@ impl Readiness {
 
     pub(super) const fn stage(&self) -> StartStage {
         self.stage
+    }
+
+    /// Whether the host should have become ready by now, but has not.
+    pub(super) fn is_late(&self, now: u64) -> bool {
+        let enough_ms = READY_TIMEOUTS * self.pace.timeout_ms.max(self.pace.quiet_ms);
+        self.stage != StartStage::Ready && now > enough_ms
     }
 
     /// Records the stage of a peer.
@@ -165,7 +171,7 @@ impl Readiness {
         // `has_maps` visits all members, so it is asked last.
         let has_caught_up = || self.compared_at.is_some_and(&has_maps);
         // Without any peer, the host would be ready at this time. So it needs no later source.
-        let alone_at = self.unsure_at + QUIET_INTERVALS * self.pace.interval_ms;
+        let alone_at = self.unsure_at + self.pace.quiet_ms;
         if now < self.ready_peer_until {
             self.stage = if has_caught_up() { StartStage::Ready } else { StartStage::Loading };
             self.unsure_at = now;
@@ -183,8 +189,7 @@ impl Readiness {
     /// The time from which the host takes its cluster to be new.
     fn founds_at(&self) -> u64 {
         let latest = self.unsure_at + self.pace.timeout_ms / 2;
-        self.peer_starting_at.clamp(self.unsure_at, latest)
-            + QUIET_INTERVALS * self.pace.interval_ms
+        self.peer_starting_at.clamp(self.unsure_at, latest) + self.pace.quiet_ms
     }
 }
 
@@ -199,7 +204,7 @@ fn may_lack_large_value(view: &View, answer: &Message<'_>, swept: Swept) -> bool
 }
 
 /// Whether the sender of a SynAck has found all differences between the two hosts.
-fn has_compared_all(answer: &Message<'_>) -> bool {
+pub(super) fn has_compared_all(answer: &Message<'_>) -> bool {
     match Extensions::call(answer) {
         Some(CallSection::Answer { lacks, .. }) => lacks.is_some_and(|count| count < u16::MAX),
         // A host without a gossiper sends its own summary if it could not decode ours.

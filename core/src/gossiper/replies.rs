@@ -29,6 +29,8 @@ pub(super) struct Replier<'a> {
     pub(super) detector: &'a Detector,
     pub(super) calls: &'a mut Calls,
     pub(super) outlet: &'a mut Outlet,
+    /// The peer whose changes have long been waiting for the link to this host.
+    pub(super) slow_source: Option<ShortId>,
     pub(super) now: u64,
 }
 
@@ -52,9 +54,9 @@ impl Replier<'_> {
         }
         let lacks = stays(host).then_some(0);
         terms.call = match section {
-            Some(CallSection::Ask { token }) => Some(CallSection::Answer { token, lacks }),
+            Some(CallSection::Ask { token }) => Some(self.answer(token, lacks)),
             // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
-            _ if message.kind == Kind::Syn => Some(CallSection::Answer { token: 0, lacks }),
+            _ if message.kind == Kind::Syn => Some(self.answer(0, lacks)),
             _ => None,
         };
         // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
@@ -125,7 +127,7 @@ impl Replier<'_> {
         lacks: Option<u16>,
     ) -> Option<CallSection> {
         match section {
-            CallSection::Ask { token } => Some(CallSection::Answer { token, lacks }),
+            CallSection::Ask { token } => Some(self.answer(token, lacks)),
             CallSection::Answer { .. } => None,
             CallSection::Probe { token, member } => {
                 // The sender cannot reach `member`. Ping that member, and reply at once with the
@@ -143,6 +145,10 @@ impl Replier<'_> {
                 None
             }
         }
+    }
+
+    const fn answer(&self, token: u64, lacks: Option<u16>) -> CallSection {
+        CallSection::Answer { token, lacks, slow_source: self.slow_source }
     }
 
     fn call(&mut self, callee: Callee, purpose: Purpose) -> bool {

@@ -37,6 +37,10 @@ impl Seed {
         self.silent_since.is_none() && self.leads_to(is_in_reach)
     }
 
+    fn is_failing(&self, pace: &Pace, now: u64) -> bool {
+        self.answer.is_none() || self.silent_since.is_some_and(|at| at + pace.timeout_ms <= now)
+    }
+
     fn answered_at(&self) -> Option<u64> {
         self.answer.map(|(_, at)| at)
     }
@@ -132,10 +136,13 @@ impl Seeds {
 
     /// The seeds that have never answered, or that have been silent for a failure timeout.
     pub(super) fn failing(&self, pace: &Pace, now: u64) -> impl Iterator<Item = &[u8]> {
-        let is_long_ago = move |since| since + pace.timeout_ms <= now;
-        let is_failing =
-            move |it: &&Seed| it.answer.is_none() || it.silent_since.is_some_and(is_long_ago);
-        self.others().filter(is_failing).map(|seed| &*seed.address)
+        self.others().filter(move |it| it.is_failing(pace, now)).map(|seed| &*seed.address)
+    }
+
+    /// The failing seeds to which a whole call has had no answer.
+    pub(super) fn silent(&self, pace: &Pace, now: u64) -> impl Iterator<Item = &[u8]> {
+        let is_silent = move |it: &&Seed| it.silent_since.is_some() && it.is_failing(pace, now);
+        self.others().filter(is_silent).map(|seed| &*seed.address)
     }
 
     /// The hosts that have answered at a seed since a time.
@@ -163,6 +170,11 @@ impl Seeds {
         let working = Vec::from_iter(self.others().filter(|seed| seed.works(&is_in_reach)));
         let [seed] = working[..] else { return None };
         Some(seed.answer?.0)
+    }
+
+    /// Whether some seed is this host itself, or is not lost.
+    pub(super) fn has_working(&self, is_in_reach: impl Fn(ShortId) -> bool) -> bool {
+        self.all.iter().any(|seed| seed.address == self.own || seed.works(&is_in_reach))
     }
 
     /// Picks one of the seeds that are not lost.

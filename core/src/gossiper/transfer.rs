@@ -31,8 +31,10 @@ pub(super) enum Goal {
 
 /// What a transfer has shown. At the host that has opened it, this is its end.
 pub(super) enum TransferOutcome {
-    /// With so many `updates`, the host has got all that the peer had at this `stage`.
+    /// With so many `updates`, the host has got all that the peer had at this `stage`, and at the
+    /// time at which the transfer has started.
     CaughtUp {
+        started_at: u64,
         stage: StartStage,
         updates: usize,
     },
@@ -152,7 +154,7 @@ impl Transfer {
         {
             around.host.take_ledger(page);
         }
-        Ok(self.judge(around.host, round))
+        Ok(self.judge(around.host, round, channel.started_at()))
     }
 
     /// Passes the next message to the channel, once that has sent the last one.
@@ -167,9 +169,10 @@ impl Transfer {
     }
 
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
-    fn judge(&mut self, host: &Host, round: Round) -> Option<TransferOutcome> {
+    fn judge(&mut self, host: &Host, round: Round, started_at: u64) -> Option<TransferOutcome> {
         let peer = self.session.peer()?;
-        let caught_up = TransferOutcome::CaughtUp { stage: peer.stage, updates: round.updates };
+        let caught_up =
+            TransferOutcome::CaughtUp { started_at, stage: peer.stage, updates: round.updates };
         let Role::Initiator { goal, offered, .. } = &mut self.role else {
             // A peer that asks for a confirmation has offered all that it had.
             let has_all = !peer.is_pulling && !round.has_missed && !round.may_lack_spans;

@@ -6,12 +6,17 @@ use core::time::Duration;
 use crate::warnings::throttle::Throttle;
 use crate::warnings::warning::Warning;
 
+/// The most senders whose last warnings about one subject are kept.
+const MAX_SENDERS: usize = 8;
+
 /// Has at most one warning about each subject, so warnings that nobody takes do not pile up.
 #[derive(Debug, Default)]
 pub(crate) struct WarningQueue {
     /// Oldest first.
     waiting: Vec<Warning>,
     throttle: Throttle,
+    /// The last warning about each subject and sender, after its time. Oldest first.
+    last: Vec<(u64, Warning)>,
 }
 
 impl WarningQueue {
@@ -20,6 +25,7 @@ impl WarningQueue {
     /// whether the program will get the warning.
     #[cold]
     pub(crate) fn add(&mut self, warning: Warning, elapsed_ms: u64) -> bool {
+        self.remember(warning.clone(), elapsed_ms);
         let is_due = self.throttle.allows(warning.subject(), Duration::from_millis(elapsed_ms));
         if let Some(old) = self.waiting.iter_mut().find(|old| old.subject() == warning.subject()) {
             *old = warning;
@@ -29,6 +35,22 @@ impl WarningQueue {
             self.waiting.push(warning);
         }
         is_due
+    }
+
+    fn remember(&mut self, warning: Warning, elapsed_ms: u64) {
+        let is_alike = |(_, old): &(u64, Warning)| old.subject() == warning.subject();
+        self.last.retain(|old| !is_alike(old) || old.1.sender() != warning.sender());
+        if self.last.iter().filter(|old| is_alike(old)).count() == MAX_SENDERS
+            && let Some(oldest) = self.last.iter().position(is_alike)
+        {
+            self.last.remove(oldest);
+        }
+        self.last.push((elapsed_ms, warning));
+    }
+
+    /// Returns the last warnings, each after its age, even if the throttle has held them back.
+    pub(crate) fn last(&self, elapsed_ms: u64) -> impl Iterator<Item = (u64, &Warning)> {
+        self.last.iter().map(move |(at, warning)| (elapsed_ms.saturating_sub(*at), warning))
     }
 
     pub(crate) const fn is_empty(&self) -> bool {

@@ -41,8 +41,11 @@ pub enum Warning {
     Excess { limit: Limit, id: Vec<u8>, is_shared: bool },
 
     // Of gossipers.
-    /// A datagram was invalid.
-    DroppedDatagram(Error),
+    /// A datagram from the address `sender` was invalid.
+    DroppedDatagram { sender: Vec<u8>, error: Error },
+    /// The changes of a source have waited too long for the link to a receiver. Each pair has these
+    /// two ids.
+    SlowLinks(Vec<(Vec<u8>, Vec<u8>)>),
     /// A seed does not answer.
     SilentSeed { address: Vec<u8> },
     /// The gossiper has been loading or searching for too long.
@@ -112,7 +115,13 @@ impl Warning {
             Warning::UnpaddedRequest => "padding",
             Warning::MovedFile { .. } => "moved file",
             Warning::Excess { limit, .. } => limit.name(),
-            Warning::DroppedDatagram(_) => "datagram",
+            // Noise from the network must not hide a member with a wrong secret.
+            Warning::DroppedDatagram { error, .. } => match error {
+                Error::Foreign => "datagram of another cluster",
+                Error::Unsealed => "datagram without a secret",
+                Error::UnknownSecret => "datagram with another secret",
+                _ => "datagram",
+            },
             Warning::SilentSeed { .. } => "seed",
             Warning::NotReady => "unready",
             Warning::Alone => "alone",
@@ -133,9 +142,36 @@ impl Warning {
             Warning::Dismissed { .. } => "dismissed",
             Warning::DifferentZones(_) => "zone",
             Warning::Stalled { .. } => "stalled",
-            Warning::SlowLink { .. } => "slow link",
+            Warning::SlowLink { .. } | Warning::SlowLinks(_) => "slow link",
             Warning::Other { subject, .. } => subject,
         }
+    }
+
+    /// The address from which the datagram has come that this is about, if any.
+    pub(crate) fn sender(&self) -> Option<&[u8]> {
+        if let Warning::DroppedDatagram { sender, .. } = self { Some(sender) } else { None }
+    }
+
+    /// Whether a gossiper lists this as a problem for a while. Such an *incident* shows a fault
+    /// that lasts, although no state of the gossiper shows whether it still does.
+    pub(crate) const fn is_incident(&self) -> bool {
+        matches!(
+            self,
+            Warning::DroppedDatagram {
+                error: Error::Foreign | Error::Unsealed | Error::UnknownSecret,
+                ..
+            } | Warning::DuplicateId
+                | Warning::DuplicateIdAt { .. }
+                | Warning::ClockFarBehind
+                | Warning::PeerFarAhead { .. }
+                | Warning::UnpaddedRequest
+                | Warning::Excess { .. }
+                | Warning::WrongHost { .. }
+                | Warning::OnlySmallDatagrams { .. }
+                | Warning::SecondGossiper { .. }
+                | Warning::CannotSend(_)
+                | Warning::CannotPublish(_)
+        )
     }
 }
 
@@ -207,9 +243,17 @@ impl fmt::Display for Warning {
                 id.escape_ascii(),
                 limit.name()
             ),
-            Warning::DroppedDatagram(error) => {
-                write!(f, "the gossiper has dropped a datagram: {error}")
-            }
+            Warning::DroppedDatagram { sender, error } => write!(
+                f,
+                "the gossiper has dropped a datagram from '{}': {error}",
+                sender.escape_ascii()
+            ),
+            Warning::SlowLinks(links) => write!(
+                f,
+                "a link is too slow for the changes ({}), so its receiver falls behind: write \
+                 less, or use a faster link",
+                list_links(links)
+            ),
             Warning::SilentSeed { address } => write!(
                 f,
                 "the seed '{}' does not answer: check that a gossiper runs there, and that both \
@@ -365,6 +409,17 @@ fn list_zones(zones: &[(String, Vec<u8>)]) -> String {
     let mut names = Vec::new();
     for (zone, id) in zones.iter().take(MAX_NAMES) {
         names.push(format!("'{}' has {zone}", id.escape_ascii()));
+    }
+    names.join(", ")
+}
+
+fn list_links(links: &[(Vec<u8>, Vec<u8>)]) -> String {
+    let mut names = Vec::new();
+    for (from, to) in links.iter().take(MAX_NAMES) {
+        names.push(format!("from '{}' to '{}'", from.escape_ascii(), to.escape_ascii()));
+    }
+    if links.len() > MAX_NAMES {
+        names.push(format!("and {} more", links.len() - MAX_NAMES));
     }
     names.join(", ")
 }

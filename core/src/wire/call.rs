@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! call     := <0 (Byte)> <token (U64)> <1 (Varint)>
-//!           | <1 (Byte)> <token (U64)> <lacks (Varint)>?
+//!           | <1 (Byte)> <token (U64)> (<lacks (Varint)> <slow source (ShortId)>?)?
 //!           | <2 (Byte)> <token (U64)> <member (ShortId)>
 //!           | <3 (Byte)> <token (U64)> <age (Varint)>
 //! stage    := <0 (Byte)> | <1 (Byte)> | <2 (Byte)>
@@ -21,7 +21,8 @@ pub(crate) enum CallSection {
     Ask { token: u64 },
     /// Answers an `Ask`. `lacks` is the number of maps and keys in which the sender is behind, or
     /// `u16::MAX` if it cannot tell. It is `None` if the sender has left the cluster.
-    Answer { token: u64, lacks: Option<u16> },
+    /// `slow_source` is the host whose changes have long been waiting for the link to the sender.
+    Answer { token: u64, lacks: Option<u16>, slow_source: Option<ShortId> },
     /// Asks the receiver to ping a member that the sender cannot reach.
     Probe { token: u64, member: ShortId },
     /// Answers a `Probe`: the probed member last answered the sender `age_ms` milliseconds ago.
@@ -30,7 +31,9 @@ pub(crate) enum CallSection {
 
 impl CallSection {
     /// The maximum size of the section in a round, in bytes.
-    pub(super) const LEN: usize = 14;
+    pub(super) const fn max_len(self) -> usize {
+        if let CallSection::Answer { slow_source: Some(_), .. } = self { 22 } else { 14 }
+    }
 
     pub(super) fn read(mut body: Reader<'_>) -> Option<Self> {
         let role = body.byte().ok()?;
@@ -43,7 +46,7 @@ impl CallSection {
             }
             1 => {
                 let lacks = body.varint().ok().and_then(|it| it.try_into().ok());
-                CallSection::Answer { token, lacks }
+                CallSection::Answer { token, lacks, slow_source: body.u64().ok() }
             }
             2 => CallSection::Probe { token, member: body.u64().ok()? },
             3 => CallSection::Witness { token, age_ms: body.varint().ok()? },
@@ -62,7 +65,10 @@ impl CallSection {
         out.extend(token.to_be_bytes());
         match *self {
             CallSection::Ask { .. } => varint::put(out, 1),
-            CallSection::Answer { lacks: Some(lacks), .. } => varint::put(out, lacks.into()),
+            CallSection::Answer { lacks: Some(lacks), slow_source, .. } => {
+                varint::put(out, lacks.into());
+                out.extend(slow_source.into_iter().flat_map(u64::to_be_bytes));
+            }
             CallSection::Answer { lacks: None, .. } => {}
             CallSection::Probe { member, .. } => out.extend(member.to_be_bytes()),
             CallSection::Witness { age_ms, .. } => varint::put(out, age_ms),

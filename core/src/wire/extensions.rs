@@ -233,7 +233,7 @@ impl Extensions<'_> {
             + unheard::len(&self.unheard)
             + usize::from(self.sweeps) * FLAG_LEN
             + self.swept.map_or(0, |_| Swept::LEN)
-            + self.call.map_or(0, |_| CallSection::LEN)
+            + self.call.map_or(0, CallSection::max_len)
             + self.ages.as_ref().map_or(0, |ages| {
                 let of_delta = ages.lines.iter().filter(|line| line.gone.is_empty());
                 ages.head_len() + of_delta.map(AgeLine::len).sum::<usize>()

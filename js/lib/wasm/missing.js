@@ -7,6 +7,8 @@ const NO_NODE =
   'Node needs the native addon. Use follow(url) to read the keys that a server publishes, or a ' +
   'Host with createStream() and exchange() over your own connection.'
 
+const NO_UDP = 'gossip() needs the native addon. Use a Gossiper, and carry its datagrams.'
+
 /** The messages for the options that need the native addon, by their names in the library. */
 const NO_OPTION = {
   path:
@@ -40,6 +42,7 @@ function refuseMissing(addon, reason) {
     ...addon,
     openHost: checked(addon.openHost),
     restoreHost: checked(addon.restoreHost),
+    createUdpGossiper: () => refuse(NO_UDP),
     startNode: () => refuse(NO_NODE),
   }
 }

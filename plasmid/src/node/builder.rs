@@ -24,7 +24,7 @@ use crate::node::trust::{SUDO, Trust};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
-use crate::options::values::Values;
+use crate::options::values::{FAILURE_TIMEOUT, Values};
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
@@ -242,7 +242,7 @@ impl NodeBuilder {
             listen: values.listen,
             advertise: values.advertise,
             data_dir: values.data_dir,
-            failure_timeout: values.failure_timeout,
+            failure_timeout: values.failure_timeout.filter(|time| *time != FAILURE_TIMEOUT),
             zone: values.zone,
             gateway: values.is_gateway,
             shared_memory: !values.avoids_shared_memory,

@@ -31,6 +31,8 @@ use std::net::SocketAddr;
 
 pub(crate) use crate::node::card::lines::{Cause, Lines, MAX_HEARD};
 
+use plasmid_core::internal::limit_lines;
+
 use crate::node::card::mapped::Mapped;
 use crate::node::card::place::Place;
 
@@ -162,9 +164,7 @@ impl Card {
         if self.is_impaired {
             text.push_str("impaired\n");
         }
-        for (name, value) in &self.limits {
-            let _ = writeln!(text, "limit {name} {value}");
-        }
+        text += &limit_lines(&self.limits);
         self.place.encode(&mut text);
         if let Some(generation) = self.founder {
             let _ = writeln!(text, "founder {generation}");

@@ -1,16 +1,29 @@
-//! The problems of a node, and its diagnostic report.
+//! The numbers, the problems and the diagnostic report of a node.
 
-use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::{MemberState, Status};
+use plasmid_core::Participant;
+use plasmid_core::internal::{Carrier, HostSample, Sample, limit_disagreements};
 
 use crate::error::Error;
+use crate::node::Node;
 use crate::node::card::Card;
-use crate::node::{Node, limits};
+use crate::report::{self, Report, list, millis, or_null, text};
 
 impl Node {
+    /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
+    /// `bytes_in`. These are the `stats()` of the other languages. Later versions can add names.
+    pub fn counters(&self) -> Vec<(&'static str, u64)> {
+        self.sample().counters()
+    }
+
+    /// Returns the [`counters`](Node::counters) in the text format of Prometheus. Serve it with the
+    /// content type `text/plain; version=0.0.4`.
+    pub fn metrics(&self) -> String {
+        self.sample().to_prometheus()
+    }
+
     /// Returns a message for each current problem: a seed that fails, a file that cannot be
     /// written, old shared values that are hidden because the cluster has deleted or replaced them,
     /// totals (expiring counters) near their limit, or a mismatch of the cluster name, the secrets
@@ -21,26 +34,17 @@ impl Node {
         }
         let limits = self.limit_disagreements();
         let published = self.mailbox.status(|status| status.problems.list());
-        let set_aside = self.host.read(plasmid_core::Host::set_aside_problem).ok().flatten();
-        let own = self.host.file_problem().into_iter().chain(set_aside);
-        let rooms = self.host.read(plasmid_core::Host::room_of_totals).into_iter().flatten();
-        own.chain(rooms.filter_map(|room| room.problem())).chain(published).chain(limits).collect()
+        let of_state = self.host.read(plasmid_core::Host::problems).unwrap_or_default();
+        let own = self.host.file_problem().into_iter().chain(of_state);
+        own.chain(published).chain(limits).collect()
     }
 
     /// Returns a message for each limit on which the live members disagree.
     #[doc(hidden)]
     pub fn limit_disagreements(&self) -> Vec<String> {
-        let published = self.host.read(|host| {
-            let members = host.view().participants().into_iter();
-            let alive = members.filter(|one| {
-                one.status() == Status::Present && one.member_state() == MemberState::Alive
-            });
-            let cards = alive.filter_map(|one| Some((one.id().to_vec(), Card::parse(one.card()?))));
-            // A card is the text that a member gossips about itself. Only nodes list their limits.
-            let known = cards.filter(|(_, card)| card.is_of_node);
-            Vec::from_iter(known.map(|(id, card)| (id, card.limits)))
-        });
-        limits::disagreements(&published.unwrap_or_default())
+        // A card is the text that a member gossips about itself.
+        let is_node = |it: &Participant<'_>| it.card().is_some_and(|it| Card::parse(it).is_of_node);
+        self.host.read(|host| limit_disagreements(host.view(), is_node)).unwrap_or_default()
     }
 
     /// Returns a diagnostic report as JSON: the node's id, cluster, addresses, statistics, members,
@@ -50,63 +54,57 @@ impl Node {
     ///
     /// Same as [`Host::get`](crate::Host::get).
     pub fn report(&self) -> Result<String, Error> {
-        let (id, cluster) =
-            self.host.read(|host| (text(host.id()), text(&host.config().cluster)))?;
         let addresses = |all: &[SocketAddr]| list(all.iter().map(|at| text(at.to_string())));
         let members = self.members()?.into_iter().map(|member| {
-            let id = text(&member.id);
-            let state = text(member.state.name());
             let place = self.place(&member.id).unwrap_or_default();
-            let [machine, zone] =
-                [place.machine(), place.zone].map(|it| it.map_or("null".into(), text));
-            let fields =
-                [("id", id), ("state", state), ("addresses", addresses(&member.addresses))];
-            object(fields.into_iter().chain([("machine", machine), ("zone", zone)]))
+            let own_fields = [
+                ("addresses", addresses(&member.addresses)),
+                ("machine", or_null(place.machine().map(text))),
+                ("zone", or_null(place.zone.map(text))),
+            ];
+            report::member(&member.id, member.state, member.version.as_deref(), own_fields)
         });
         let events = self.events(0, Duration::ZERO).into_iter().map(|event| {
             let number = event.number.to_string();
-            let at_ms = event.at.as_millis().to_string();
-            object([("number", number), ("at_ms", at_ms), ("text", text(event.text))])
+            vec![("number", number), ("at_ms", millis(event.at)), ("text", text(event.text))]
         });
-        let counters = self.counters().into_iter().map(|(name, count)| (name, count.to_string()));
-        let refused = counters
-            .clone()
-            .filter_map(|(name, count)| Some((name.strip_prefix("refused_")?, count)));
-        Ok(object([
-            ("id", id),
-            ("cluster", cluster),
-            ("addresses", addresses(&self.addresses())),
-            ("shared_memory", self.mailbox.status(|status| status.has_ring).to_string()),
-            ("stats", object(counters.chain([("refused", object(refused))]))),
-            ("members", list(members)),
-            ("problems", list(self.problems().into_iter().map(text))),
-            ("events", list(events)),
-        ]))
+        let report = Report {
+            own_fields: vec![
+                ("addresses", addresses(&self.addresses())),
+                ("shared_memory", self.mailbox.status(|status| status.has_ring).to_string()),
+            ],
+            counters: self.counters(),
+            members: members.collect(),
+            problems: self.problems(),
+            events: events.collect(),
+        };
+        report.into_json(&self.host)
     }
-}
 
-fn object(fields: impl IntoIterator<Item = (&'static str, String)>) -> String {
-    let fields = fields.into_iter().map(|(name, value)| format!("\"{name}\":{value}"));
-    format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
-}
-
-fn list(items: impl Iterator<Item = String>) -> String {
-    format!("[{}]", items.collect::<Vec<_>>().join(","))
-}
-
-/// Encodes a JSON string. It escapes all control characters, because terminals obey them.
-fn text(bytes: impl AsRef<[u8]>) -> String {
-    let mut json = String::from('"');
-    for char in String::from_utf8_lossy(bytes.as_ref()).chars() {
-        match char {
-            '"' | '\\' => json.extend(['\\', char]),
-            char if char.is_control() => {
-                // Writing to a string cannot fail.
-                let _ = write!(json, "\\u{:04x}", u32::from(char));
-            }
-            char => json.push(char),
+    fn sample(&self) -> Sample {
+        if self.is_forked() {
+            return Sample::default();
+        }
+        let stats = self.mailbox.stats();
+        Sample {
+            carrier: Carrier::Node,
+            host: self.host.read(HostSample::of).unwrap_or_default(),
+            verdicts: stats.judgements.verdicts,
+            refuted_reports: stats.judgements.refuted,
+            is_loading: self.mailbox.status(|status| status.progress.is_loading),
+            behind_seconds: stats.behind.as_secs(),
+            failing_seeds: self.mailbox.status(|status| status.problems.seeds.len() as u64),
+            problems: self.problems().len() as u64,
+            rounds: stats.rounds,
+            bytes_in: stats.bytes_in,
+            bytes_out: stats.bytes_out,
+            storage_errors: self.host.node_parts().storage_errors(),
+            peers: stats.peers,
+            siblings_without_ring: stats.ring.outsiders,
+            ring_too_large: stats.ring.too_large,
+            ring_gaps: stats.ring.gaps,
+            dismissed_connections: stats.dismissed,
+            ..Sample::default()
         }
     }
-    json.push('"');
-    json
 }

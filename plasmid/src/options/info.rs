@@ -12,7 +12,8 @@ use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::Values;
 use crate::sys;
 
-/// An option of a host or a node. [`Settings::options`](crate::Settings::options) lists all.
+/// An option of a host, a node or a gossiper. [`Settings::options`](crate::Settings::options) lists
+/// all.
 #[derive(Debug)]
 pub struct OptionInfo {
     pub(super) name: &'static str,
@@ -23,11 +24,14 @@ pub struct OptionInfo {
     pub(super) text: &'static str,
 }
 
-/// Where an option applies.
+/// Where an option applies. A gossiper that creates its host has all options of a host too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OptionScope {
     Both,
     Node,
+    Gossiper,
+    /// Nodes and gossipers.
+    Members,
     /// Hosts without a node.
     Host,
     /// Hosts and nodes. The option is one of the limits.
@@ -92,13 +96,18 @@ impl OptionInfo {
     }
 
     /// Whether a host without a node has this option.
-    pub fn is_for_host(&self) -> bool {
+    pub const fn is_for_host(&self) -> bool {
+        !matches!(self.scope, OptionScope::Node | OptionScope::Gossiper | OptionScope::Members)
+    }
+
+    /// Whether a gossiper has this option, for itself or for the host that it creates.
+    pub fn is_for_gossiper(&self) -> bool {
         self.scope != OptionScope::Node
     }
 
     /// Whether a node has this option.
     pub const fn is_for_node(&self) -> bool {
-        !matches!(self.scope, OptionScope::Host | OptionScope::HostTests)
+        !matches!(self.scope, OptionScope::Host | OptionScope::HostTests | OptionScope::Gossiper)
     }
 
     /// Whether the option is one of the [`Limits`](crate::Limits).

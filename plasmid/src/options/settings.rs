@@ -1,6 +1,7 @@
-//! Collects options by name, and creates a host from them.
+//! Collects options by name, and creates a host or a gossiper from them.
 
 use std::ffi::OsStr;
+use std::path::Path;
 
 use plasmid_core::Config;
 
@@ -11,8 +12,9 @@ use crate::options::table::OPTIONS;
 use crate::options::text;
 use crate::options::value::OptionValue;
 use crate::options::values::Values;
+use crate::transport::gossiper::Gossiper;
 
-/// The options of a host or a node by name, for configuration files and for bindings.
+/// The options of a host, a node or a gossiper by name, for configuration files and for bindings.
 ///
 /// ```
 /// # fn main() -> Result<(), plasmid::Error> {
@@ -112,38 +114,71 @@ impl Settings {
     }
 
     fn host_values(&self) -> Result<Values, InvalidOption> {
-        match self.misplaced(OptionInfo::is_for_host) {
+        let Some(name) = self.misplaced(OptionInfo::is_for_host) else {
+            return Ok(self.apply(Values::default()));
+        };
+        let option = Settings::option(name)?;
+        let remedy = "a gossiper that is created from these options makes its own host";
+        Err(InvalidOption(match (option.is_for_node(), option.is_for_gossiper()) {
+            (true, true) => format!("only a node or a gossiper has the option {name}: {remedy}"),
+            (false, _) => format!("only a gossiper has the option {name}: {remedy}"),
+            (true, false) => format!("only a node has the option {name}"),
+        }))
+    }
+
+    pub(crate) fn gossiper_values(&self) -> Result<Values, InvalidOption> {
+        match self.misplaced(OptionInfo::is_for_gossiper) {
             Some(name) => Err(InvalidOption(format!("only a node has the option {name}"))),
             None => Ok(self.apply(Values::default())),
         }
+    }
+
+    /// Creates a gossiper and its [host](Gossiper::host). The option `advertise` is the address at
+    /// which the other members reach it. Only the program knows what that and the `seeds` mean.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let mut settings = plasmid::Settings::new();
+    /// settings.set("advertise", "topic/web-1")?;
+    /// settings.set_text("failure_timeout_ms", "1500")?;
+    /// settings.read_env()?; // such as PLASMID_SEEDS and PLASMID_SECRETS
+    /// let gossiper = settings.create_gossiper()?;
+    /// gossiper.host().set("load", "17")?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Option`] if `advertise` is missing, or an option of nodes is set. Otherwise the
+    /// same as [`Host::open`] and [`Gossiper::new`].
+    pub fn create_gossiper(&self) -> Result<Gossiper, Error> {
+        let values = self.gossiper_values()?;
+        let Some(address) = &values.advertise else {
+            let text = "a gossiper needs the address at which the others reach it: set the option \
+                        advertise, or PLASMID_ADVERTISE for one that reads the environment";
+            return Err(InvalidOption(text.into()).into());
+        };
+        values.create_gossiper(address)
     }
 
     /// Creates a host. With the option `path`, it keeps its state in that file.
     ///
     /// # Errors
     ///
-    /// [`Error::Option`] if an option of nodes is set. Otherwise the same as [`Host::open`].
+    /// [`Error::Option`] if an option of nodes or gossipers is set. Otherwise the same as
+    /// [`Host::open`].
     pub fn create_host(&self, id: impl AsRef<[u8]>) -> Result<Host, Error> {
         let values = self.host_values()?;
-        let process = values.process()?;
-        let kept = values.keep_messages()?;
-        let host = match values.state() {
-            Some(state) => Host::open(id, values.config(), state.with_process(process))?,
-            None => plasmid_core::Host::new(id.as_ref(), process, values.config())?.into(),
-        };
-        host.set_writes_per_minute(values.writes_per_minute)?;
-        if let Some(time) = kept {
-            host.keep_messages_for(time)?;
-        }
-        with_clock(host, &values)
+        values.create_host(id.as_ref(), values.state())
     }
 
     /// Creates a host from a [`snapshot`](Host::snapshot).
     ///
     /// # Errors
     ///
-    /// [`Error::Option`] if `path` or an option of nodes is set. Otherwise the same as
-    /// [`Host::restore`].
+    /// [`Error::Option`] if `path` or an option of nodes or gossipers is set. Otherwise the same
+    /// as [`Host::restore`].
     pub fn restore_host(&self, snapshot: &[u8]) -> Result<Host, Error> {
         let values = self.host_values()?;
         if values.path.is_some() {
@@ -155,11 +190,21 @@ impl Settings {
         if let Some(time) = values.keep_messages()? {
             host.keep_messages_for(time);
         }
-        with_clock(host.into(), &values)
+        values.with_clock(host.into())
     }
 }
 
-/// Gives a new host the system's clock, unless a fixed random seed asks for repeatable results.
-fn with_clock(host: Host, values: &Values) -> Result<Host, Error> {
-    if values.seed.is_some() { Ok(host) } else { host.with_system_clock() }
+impl Host {
+    /// Like [`set_secrets`](Host::set_secrets), with the secrets in a file. It has the form of the
+    /// option `secrets_file`.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Option`] if the file cannot be read, or is invalid. The host then keeps its
+    /// secrets. Otherwise the same as [`set_secrets`](Host::set_secrets).
+    pub fn set_secrets_file(&self, path: impl AsRef<Path>) -> Result<(), Error> {
+        let mut settings = Settings::new();
+        settings.set("secrets_file", path.as_ref())?;
+        self.set_secrets(settings.config().secrets)
+    }
 }

@@ -5,11 +5,12 @@ use std::time::Duration;
 use plasmid_core::{Digests, Ordering};
 
 use crate::options::info::OptionInfo;
-use crate::options::info::OptionScope::{Both, Host, HostTests, Limit, Node, Tests};
+use crate::options::info::OptionScope::{
+    Both, Gossiper, Host, HostTests, Limit, Members, Node, Tests,
+};
 use crate::options::info::Setter::{
     Bytes, Choice, Flag, List, Number, Path, Secrets, SecretsFile, Text,
 };
-use crate::options::values::FAILURE_TIMEOUT;
 use crate::sys::COMPRESSION;
 
 /// Converts milliseconds to a duration, or 0 to `None`.
@@ -29,19 +30,19 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
     },
     OptionInfo {
         name: "id",
-        scope: Node,
+        scope: Members,
         defaults: ("", ""),
         setter: Bytes(|v, id| v.id = Some(id)),
-        text: "The id of the node, unique in the cluster. By default, the id in its file, or else \
-               its hostname and port.",
+        text: "The id of the member, unique in the cluster. By default, the id in its file. Or \
+               else a node's hostname and port, and a gossiper's address after a random prefix.",
     },
     OptionInfo {
         name: "seeds",
-        scope: Node,
+        scope: Members,
         defaults: ("", ""),
         setter: List(|v, seeds| v.seeds = seeds),
-        text: "Where to look for the cluster, besides this machine: addresses, DNS names, or \
-               `file:PATH`.",
+        text: "Where to look for the cluster: addresses, DNS names, or `file:PATH`. A node also \
+               looks on its machine. A gossiper takes names and files only on UDP.",
     },
     OptionInfo {
         name: "listen",
@@ -53,10 +54,10 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
     },
     OptionInfo {
         name: "advertise",
-        scope: Node,
+        scope: Members,
         defaults: ("", ""),
         setter: Text(|v, address| v.advertise = Some(address)),
-        text: "The address that peers connect to, if the node cannot detect it.",
+        text: "The address at which the others reach this member, if it cannot detect that.",
     },
     OptionInfo {
         name: "zone",
@@ -154,25 +155,49 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         name: "keep_messages_ms",
         scope: Both,
         defaults: ("20s", "20s"),
-        setter: Number(|v, ms| v.keep_messages_ms = Some(ms).filter(|ms| *ms != 20_000)),
+        setter: Number(|v, ms| v.keep_messages_ms = Some(ms)),
         text: "How long a sender keeps its messages for the members that lack them. Give all \
                members the same time.",
     },
     OptionInfo {
         name: "failure_timeout_ms",
-        scope: Node,
+        scope: Members,
         defaults: ("", "10s"),
-        setter: Number(|v, ms| {
-            v.failure_timeout = Some(Duration::from_millis(ms)).filter(|it| *it != FAILURE_TIMEOUT);
-        }),
-        text: "How long this node can be frozen or unreachable before the others count it as \
-               failed, from 2s to 10m.",
+        setter: Number(|v, ms| v.failure_timeout = Some(Duration::from_millis(ms))),
+        text: "How long this member can be frozen or unreachable before the others count it as \
+               failed. A node takes 2s to 10m.",
+    },
+    OptionInfo {
+        name: "interval_ms",
+        scope: Gossiper,
+        defaults: ("", ""),
+        setter: Number(|v, ms| v.interval = Duration::from_millis(ms)),
+        text: "The time between two rounds that a gossiper starts, from 10ms to a day. By default, \
+               1s, or a tenth of a shorter `failure_timeout_ms`.",
+    },
+    OptionInfo {
+        name: "budget",
+        scope: Gossiper,
+        defaults: ("", ""),
+        setter: Number(|v, len| v.budget = Some(len)),
+        text: "The maximum size of a datagram, by default 1200 bytes. Give all gossipers the same.",
+    },
+    OptionInfo {
+        name: "bytes_per_second",
+        scope: Gossiper,
+        defaults: ("", ""),
+        setter: Number(|v, rate| v.bytes_per_second = rate),
+        text: "The most that a gossiper sends on average, and about the most that the others send \
+               to it. By default, there is no limit.",
     },
     OptionInfo {
         name: "evict_after_ms",
         scope: Both,
         defaults: ("0", "1h"),
-        setter: Number(|v, ms| v.config.evict_after = period(ms)),
+        setter: Number(|v, ms| {
+            v.config.evict_after = period(ms);
+            v.evict_after = Some(Duration::from_millis(ms));
+        }),
         text: "Evict members that have been silent for this long, on a node at least 5s. \
                0 means never.",
     },

@@ -8,7 +8,7 @@ use plasmid_core::Limits;
 use crate::error::kind::ErrorKind;
 use crate::options::settings::Settings;
 use crate::options::value::OptionType;
-use crate::options::values::Values;
+use crate::options::values::{FAILURE_TIMEOUT, Values};
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
@@ -66,7 +66,11 @@ fn the_table_has_the_real_defaults() {
         let defaults = || Values { config: config.clone(), ..Values::default() };
         let mut settings = Settings::new();
         settings.set_text(name, default).expect(name);
-        assert_eq!(format!("{:?}", settings.apply(defaults())), format!("{:?}", defaults()));
+        // A gossiper has other defaults for these, so the values also record that they were set.
+        let mut values = Values { evict_after: None, ..settings.apply(defaults()) };
+        values.keep_messages_ms.take_if(|ms| *ms == 20_000);
+        values.failure_timeout.take_if(|time| *time == FAILURE_TIMEOUT);
+        assert_eq!(format!("{values:?}"), format!("{:?}", defaults()));
     };
     for option in Settings::options() {
         option.host_default().inspect(|text| check(Default::default(), option.name(), *text));

@@ -38,14 +38,17 @@ fn items<'a>(text: &'a str, more: &'a [char]) -> impl Iterator<Item = &'a str> {
     items.map(str::trim).filter(|item| !item.is_empty())
 }
 
-/// Parses a list of secrets. An error never shows one.
+/// Parses a list of secrets, which can have the comment lines of a secrets file. An error never
+/// shows a secret.
 fn secrets(text: &str) -> Result<Vec<Secret>, InvalidOption> {
     let parse = |(item, number)| {
         Secret::parse(item)
             .map_err(|error| InvalidOption(format!("secret {number} is invalid: {error}")))
     };
-    let secrets: Vec<_> =
-        items(text, &[' ', '\t']).zip(1_u32..).map(parse).collect::<Result<_, _>>()?;
+    let lines = text.trim_start_matches('\u{feff}').split(['\r', '\n']);
+    let lines = lines.filter(|line| !line.trim_start().starts_with('#'));
+    let items = lines.flat_map(|line| items(line, &[' ', '\t']));
+    let secrets: Vec<_> = items.zip(1_u32..).map(parse).collect::<Result<_, _>>()?;
     // Refuse an empty list. It can come from "$NEW,$OLD" with two unset shell variables.
     let empty = || InvalidOption("the list has no secret".to_owned());
     if secrets.is_empty() { Err(empty()) } else { Ok(secrets) }

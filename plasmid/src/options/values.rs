@@ -1,19 +1,22 @@
-//! The struct that holds the values of the options.
+//! The values of the options, and the host or the gossiper that they describe.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use plasmid_core::{Config, Process, Secret};
+use plasmid_core::{Config, GossiperConfig, Process, Secret};
 
 use crate::error::{Error, InvalidOption};
+use crate::host::Host;
 use crate::process::new_process;
 use crate::store::durable_state::DurableState;
 use crate::sys;
+use crate::transport::gossiper::Gossiper;
 
-/// The default of the option `failure_timeout_ms`.
+/// The default of the option `failure_timeout_ms` for a node.
+#[cfg(any(test, feature = "node"))]
 pub(crate) const FAILURE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The values of all options of a host or a node.
+/// The values of all options of a host, a node or a gossiper.
 #[derive(Debug, Default)]
 pub(crate) struct Values {
     pub(crate) config: Config,
@@ -38,9 +41,58 @@ pub(crate) struct Values {
     pub(crate) avoids_shared_memory: bool,
     /// `None` for the default.
     pub(crate) failure_timeout: Option<Duration>,
+    /// Unlike the time in `config`, this tells "never" from the default.
+    pub(crate) evict_after: Option<Duration>,
+    /// Zero for the default.
+    pub(crate) interval: Duration,
+    pub(crate) budget: Option<u64>,
+    pub(crate) bytes_per_second: u64,
 }
 
 impl Values {
+    /// Creates a gossiper that the others reach at `address`, and its host.
+    pub(crate) fn create_gossiper(&self, address: &str) -> Result<Gossiper, Error> {
+        let mut config = GossiperConfig::new(address);
+        config.seeds = self.seeds.iter().map(|seed| seed.as_bytes().to_vec()).collect();
+        if let Some(budget) = self.budget {
+            config.budget = usize::try_from(budget).unwrap_or(usize::MAX);
+        }
+        config.interval = self.interval;
+        config.bytes_per_second = self.bytes_per_second;
+        config.failure_timeout = self.failure_timeout;
+        config.evict_after = self.evict_after;
+
+        // The address alone is not unique, because two sites can have the same private address.
+        let mut default_id = format!("{:08x}@{address}", self.process()?.nonce as u32).into_bytes();
+        default_id.truncate(plasmid_core::MAX_ID_BYTES);
+        let state = self.state().map(|it| DurableState { keeps_id: self.id.is_none(), ..it });
+        let host = self.create_host(self.id.as_ref().unwrap_or(&default_id), state)?;
+        Gossiper::new(&host, config)
+    }
+
+    pub(crate) fn create_host(
+        &self,
+        id: &[u8],
+        state: Option<DurableState>,
+    ) -> Result<Host, Error> {
+        let process = self.process()?;
+        let kept = self.keep_messages()?;
+        let host = match state {
+            Some(state) => Host::open(id, self.config(), state.with_process(process))?,
+            None => plasmid_core::Host::new(id, process, self.config())?.into(),
+        };
+        host.set_writes_per_minute(self.writes_per_minute)?;
+        if let Some(time) = kept {
+            host.keep_messages_for(time)?;
+        }
+        self.with_clock(host)
+    }
+
+    /// Gives a new host the system's clock, unless a fixed random seed asks for repeatable results.
+    pub(crate) fn with_clock(&self, host: Host) -> Result<Host, Error> {
+        if self.seed.is_some() { Ok(host) } else { host.with_system_clock() }
+    }
+
     /// The configuration of the host.
     pub(crate) fn config(&self) -> Config {
         let mut config = self.config.clone();

@@ -56,7 +56,6 @@ impl Committer {
     }
 
     /// Describes the current problem of the file, if any. Does not wait for the disk.
-    #[cfg(feature = "node")]
     pub(crate) fn problem(&self) -> Option<String> {
         let state = self.state();
         let postponed = |error| format!("the state file grows until it can be rewritten: {error}");

@@ -1,6 +1,11 @@
 //! The gossiper of the thread-safe host.
 
+mod closing;
+mod report;
+
 use std::collections::BTreeSet;
+use std::fmt::Debug;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::time::Duration;
 
 use plasmid_core::internal::Warning;
@@ -14,6 +19,26 @@ use crate::sys;
 
 /// The time between two saves of a host with a file.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
+
+/// The longest timeout while the names of seeds are being looked up.
+const LOOKUP_POLL: Duration = Duration::from_millis(20);
+
+/// What the addresses of a known transport mean.
+pub(crate) trait Addressing: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// Returns the one spelling of the address from which a datagram has come.
+    fn sender(&self, given: &[u8]) -> Vec<u8>;
+
+    /// Returns an address in the form that the program can send to, if there is one.
+    fn destination(&self, address: &[u8]) -> Option<Vec<u8>>;
+
+    /// Looks up the names of seeds without blocking. Returns whether a lookup has ended.
+    fn update_seeds(&mut self, gossiper: &mut plasmid_core::Gossiper) -> bool;
+
+    fn is_looking_up(&self) -> bool;
+
+    /// Describes the lookups that have failed.
+    fn problems(&self) -> Vec<String>;
+}
 
 /// Runs a whole cluster over the program's own transport of datagrams. It finds the peers of a
 /// host, keeps it up to date, and notices which members have failed. It has no thread or socket.
@@ -44,7 +69,13 @@ const SAVE_EVERY: Duration = Duration::from_secs(1);
 pub struct Gossiper {
     host: Host,
     core: plasmid_core::Gossiper,
+    /// `None` if only the program knows what an address means.
+    addressing: Option<Box<dyn Addressing>>,
     saved_at: Duration,
+    /// The ticket of the last wait for which the members have been asked.
+    asked_ticket: u64,
+    /// The running time of the core at the first call of `poll_close`.
+    closing_since_ms: Option<u64>,
 }
 
 /// An address, and the datagram to send there.
@@ -52,6 +83,7 @@ type Datagram = (Vec<u8>, Vec<u8>);
 
 impl Gossiper {
     /// Starts to gossip for a host, which must have no other gossiper.
+    /// [`Settings`](crate::Settings::create_gossiper) create both from options by name.
     ///
     /// # Errors
     ///
@@ -71,12 +103,30 @@ impl Gossiper {
         }
         let core = host.change(|host| plasmid_core::Gossiper::new(host, config))??;
         host.note_gossiping();
-        Ok(Gossiper { host: host.clone(), core, saved_at: Duration::ZERO })
+        Ok(Gossiper {
+            host: host.clone(),
+            core,
+            addressing: None,
+            saved_at: Duration::ZERO,
+            asked_ticket: 0,
+            closing_since_ms: None,
+        })
+    }
+
+    #[cfg(feature = "node")]
+    pub(crate) fn with_addressing(self, addressing: Box<dyn Addressing>) -> Self {
+        Gossiper { addressing: Some(addressing), ..self }
     }
 
     /// The host for which this gossips.
     pub const fn host(&self) -> &Host {
         &self.host
+    }
+
+    /// The address at which the other members reach this one.
+    #[doc(hidden)]
+    pub fn address(&self) -> &[u8] {
+        self.core.address()
     }
 
     /// Adds an address at which a member may be found. The next `transmit` calls it, even if it is
@@ -96,8 +146,8 @@ impl Gossiper {
 
     /// Whether the host has the members and the keys of its cluster. It stays ready.
     ///
-    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
-    /// silent does not become ready, unless it is one of its seeds.
+    /// By default, the first hosts of a cluster are ready after three seconds. A host whose seeds
+    /// are all silent does not become ready, unless it is one of its seeds.
     pub fn is_ready(&self) -> bool {
         self.core.is_ready()
     }
@@ -109,16 +159,6 @@ impl Gossiper {
     /// Same as [`Host::get`].
     pub fn members(&self) -> Result<Vec<GossiperMember>, Error> {
         self.host.read(|host| self.core.members(host))
-    }
-
-    /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
-    /// `bytes_in`. Later versions can add names.
-    ///
-    /// # Errors
-    ///
-    /// Same as [`Host::get`].
-    pub fn counters(&self) -> Result<Vec<(&'static str, u64)>, Error> {
-        self.host.read(|host| self.core.counters(host))
     }
 
     /// Fails if the host is closed. But the gossiper of a closed host with a file goes on for
@@ -167,7 +207,9 @@ impl Gossiper {
 
     fn receive_with(&mut self, datagram: &[u8], sender: &[u8], time: Time) -> Result<(), Error> {
         self.check_open()?;
-        let Gossiper { host, core, .. } = self;
+        let Gossiper { host, core, addressing, .. } = self;
+        let respelled = addressing.as_ref().map(|it| it.sender(sender));
+        let sender = respelled.as_deref().unwrap_or(sender);
         host.lock().write(|inner| {
             time.choose_for(inner);
             core.receive(inner, datagram, sender, time.now()).ok()
@@ -210,6 +252,7 @@ impl Gossiper {
     fn transmit_with(&mut self, time: Time) -> Result<Vec<Datagram>, Error> {
         self.check_open()?;
         let now = time.now();
+        self.update_seeds()?;
         let mut datagrams = Vec::new();
         // Gossiping can change the host's own membership data. A host with a file shows such a
         // change to peers only once it is stored, so save it at once.
@@ -220,20 +263,51 @@ impl Gossiper {
             if let Err(error) = self.host.tick_with(time)
                 && !matches!(error, Error::Closed)
             {
-                let warning = Warning::CannotSave { reason: error.to_string() };
-                self.host.lock().write(|host| host.add_warning(warning))?;
+                self.warn(Warning::CannotSave { reason: error.to_string() })?;
             }
         }
         if self.ask_for_confirmations()? || must_save {
             self.drain(time, &mut datagrams)?;
         }
         self.host.report_warnings();
+        if let Some(addressing) = &self.addressing {
+            let respell = |(to, bytes): Datagram| Some((addressing.destination(&to)?, bytes));
+            datagrams = datagrams.into_iter().filter_map(respell).collect();
+        }
         Ok(datagrams)
+    }
+
+    fn update_seeds(&mut self) -> Result<(), Error> {
+        if let Some(addressing) = &mut self.addressing
+            && addressing.update_seeds(&mut self.core)
+            && let Some(text) = addressing.problems().pop()
+        {
+            self.warn(Warning::Other { subject: "lookup".into(), text })?;
+        }
+        Ok(())
+    }
+
+    /// Tells the gossiper that the program could not send a datagram to `address`. The host warns
+    /// of that at most once a minute, and the datagram counts as lost.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`] and [`Error::Panicked`].
+    pub fn on_send_error(&self, address: impl AsRef<[u8]>, reason: &str) -> Result<(), Error> {
+        self.host.check_process()?;
+        let address = address.as_ref().escape_ascii();
+        let text = format!("the gossiper cannot send to '{address}': {reason}");
+        self.warn(Warning::Other { subject: "sending".into(), text })
+    }
+
+    fn warn(&self, warning: Warning) -> Result<(), Error> {
+        self.host.lock().write(|host| host.add_warning(warning))
     }
 
     /// Adds the datagrams that are due. Returns whether that has queued a change for a file.
     fn drain(&mut self, time: Time, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
         let Gossiper { host, core, .. } = self;
+        let was_ready = core.is_ready();
         let (has_marked, has_written) = host.lock().write(|host| {
             time.choose_for(host);
             let marks = (host.learned_count(), host.is_searching());
@@ -245,15 +319,19 @@ impl Gossiper {
         if has_marked {
             host.wake_waiters();
         }
+        if core.is_ready() != was_ready {
+            host.lock().wakeups.wake_readers();
+        }
         Ok(has_written)
     }
 
     /// Requests the confirmations that calls of `wait_seen` still lack. Returns `false` if none.
     fn ask_for_confirmations(&mut self) -> Result<bool, Error> {
+        let ticket = self.host.waiters().ticket();
+        self.asked_ticket = ticket;
         if !self.host.waiters().is_any() {
             return Ok(false);
         }
-        let ticket = self.host.waiters().ticket();
         let waiters = self.host.waiters().all();
         let mut count = 0;
         let mut members = BTreeSet::new();
@@ -272,8 +350,15 @@ impl Gossiper {
     }
 
     /// The time from the last call until [`transmit`](Gossiper::transmit) has work, if nothing
-    /// arrives and nothing is written. It is at most a second.
+    /// arrives and nothing is written. It is at most a second, and zero after the start of a
+    /// [`wait_seen`](Host::wait_seen).
     pub fn timeout(&self) -> Duration {
+        if self.host.waiters().ticket() != self.asked_ticket {
+            return Duration::ZERO;
+        }
+        if self.addressing.as_ref().is_some_and(|it| it.is_looking_up()) {
+            return self.core.timeout().min(LOOKUP_POLL);
+        }
         self.core.timeout()
     }
 

@@ -12,7 +12,7 @@
 - A node's methods return `SharedMap`, `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers`.
 - `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
 - `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`.
-- `Gossiper` runs a whole cluster over datagrams. `plasmid.aio` runs rounds over asyncio streams.
+- `Gossiper` runs a whole cluster over datagrams. `plasmid.aio` runs one on UDP, with asyncio.
 """
 
 # There is no `__all__`, so that help() shows only `Node` in full.

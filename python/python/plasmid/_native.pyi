@@ -67,7 +67,7 @@ def new_secret() -> str:
     """
 
 def _option_types(name: str) -> list[tuple[str, str]]:
-    """Return the name and the type annotation of each option of `"Host"` or `"Node"`."""
+    """Return the name and the type of each option of `"Host"`, `"Node"` or `"Gossiper"`."""
 
 # Generated: start
 class _Options(TypedDict, total=False):
@@ -139,6 +139,47 @@ class _AllNodeOptions(_NodeOptions, total=False):
     path: str | PathLike[str] | None
     history: bool
 
+class _GossiperOptions(TypedDict, total=False):
+    cluster: _Key | None
+    id: _Key | None
+    seeds: Iterable[str] | None
+    advertise: str | None
+    secrets: Iterable[Buffer | str] | None
+    secrets_file: str | PathLike[str] | None
+    accept_unsealed: bool
+    path: str | PathLike[str] | None
+    relaxed: bool
+    history: bool
+    ordering: Literal["depth", "breadth"]
+    writes_per_minute: int
+    keep_messages_ms: int | timedelta
+    failure_timeout_ms: int | timedelta | None
+    interval_ms: int | timedelta | None
+    budget: int | None
+    bytes_per_second: int | None
+    evict_after_ms: int | timedelta
+    auto_compact: bool
+    tombstone_age_ms: int | timedelta
+    generation_ahead_ms: int | timedelta
+    compression: bool
+    pad_datagrams: bool
+    digests: Literal["smallest", "plain", "sketch"]
+    generation: int | None
+    nonce: int | None
+    seed: int | None
+    key_bytes: int
+    value_bytes: int
+    message_bytes: int
+    participants: int
+    keys_per_participant: int
+    shared_keys: int
+    ttl_keys: int
+    participant_bytes: int
+    state_bytes: int
+    fragment_bytes: int
+    departed: int
+    change_records: int
+
 # Generated: end
 
 @final
@@ -169,13 +210,13 @@ class Node(Generic[T]):
 
     Options, besides those of `plasmid.Host`:
 
-    - `id`: The id of the node, unique in the cluster. By default, the id in its file, or else its
-      hostname and port.
-    - `seeds`: Where to look for the cluster, besides this machine: addresses, DNS names, or
-      `file:PATH`.
+    - `id`: The id of the member, unique in the cluster. By default, the id in its file. Or else a
+      node's hostname and port, and a gossiper's address after a random prefix.
+    - `seeds`: Where to look for the cluster: addresses, DNS names, or `file:PATH`. A node also
+      looks on its machine. A gossiper takes names and files only on UDP.
     - `listen`: The address to listen on. By default, the first free port from 7527: on all
       interfaces with a secret, and otherwise on loopback.
-    - `advertise`: The address that peers connect to, if the node cannot detect it.
+    - `advertise`: The address at which the others reach this member, if it cannot detect that.
     - `zone`: The zone of this machine, such as `eu-west-1a`. A change enters each zone once.
     - `gateway`: Prefer this node for passing changes on to other machines and zones. The agent does
       so by default. Default: False.
@@ -186,8 +227,8 @@ class Node(Generic[T]):
     - `path`: A file that keeps the whole state of one process.
     - `relaxed`: Let writes return before they are in the file at `path`. Default: False.
     - `history`: Keep and send replaced values too. Default: False.
-    - `failure_timeout_ms`: How long this node can be frozen or unreachable before the others count
-      it as failed, from 2s to 10m. Default: 10000 (10s).
+    - `failure_timeout_ms`: How long this member can be frozen or unreachable before the others
+      count it as failed. A node takes 2s to 10m. Default: 10000 (10s).
     """
 
     @overload
@@ -1112,6 +1153,11 @@ class Host(Generic[T]):
         Raises `UnsealedError` or `UnknownSecretError` if the secrets of the two hosts do not match.
         After an error, the host's state is unchanged.
         """
+    def set_secrets_file(self, path: str | PathLike[str]) -> None:
+        """Like `set_secrets`, with the secrets in a file, as for the option `secrets_file`.
+
+        Raises `ValueError` if the file cannot be read, or is invalid. The secrets then stay.
+        """
     def set_secrets(self, secrets: Iterable[Buffer | str]) -> None:
         """Replace the secrets of the host while it runs. From now on, the host refuses messages
         that are not sealed.
@@ -1367,6 +1413,8 @@ class Gossiper(Generic[T]):
             send(address, datagram)
         gossiper.timeout_ms()  # the time until the next `transmit`
 
+    `plasmid.aio.gossip` does all that on a UDP socket. `from_env` also creates the host.
+
     An address is 1 to 255 bytes that your program can send to. It has the type of the host's ids.
     The gossiper ticks its host. It is thread-safe, so a thread that has written a key can call
     `transmit` at once. In a forked child, it raises `ConflictError`.
@@ -1377,7 +1425,8 @@ class Gossiper(Generic[T]):
     - `address`: where the other members reach this one.
     - `seeds`: addresses at which members may be found. Give all members the same two or three.
     - `budget`: the maximum size of a datagram. It must be the same for all members.
-    - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
+    - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day. By
+      default, that is a second, or a tenth of a shorter `failure_timeout_ms`.
     - `bytes_per_second`: the most that this member sends on average, and about the most that the
       others send to it. 0 is no limit.
     - `failure_timeout_ms`: for how long this member can be silent before the others show it as
@@ -1399,12 +1448,69 @@ class Gossiper(Generic[T]):
         *,
         seeds: Iterable[_Key] = (),
         budget: int = 1200,
-        interval_ms: int | timedelta = 1000,
+        interval_ms: int | timedelta | None = None,
         bytes_per_second: int = 0,
         failure_timeout_ms: int | timedelta | None = None,
         evict_after_ms: int | timedelta | None = None,
     ) -> Gossiper[T]: ...
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
+    @overload
+    @staticmethod
+    def from_env(
+        *, encoding: Literal["utf8"] = "utf8", **defaults: Unpack[_GossiperOptions]
+    ) -> Gossiper[str]:
+        """Create a gossiper and its `host` with the options of the environment:
+        `PLASMID_ADVERTISE`, `PLASMID_SEEDS`, `PLASMID_SECRETS` and so on. A variable overrides
+        the argument of its name, unless it is empty.
+
+        The arguments are the options of `Host` and of `Gossiper`, with these differences:
+
+        - `advertise` is the address at which the other members reach this one.
+        - `id` defaults to the id in the file, or else to the address after a random prefix.
+        - `path`, `relaxed` and `history` take the place of `state`.
+
+        Raises `ValueError` for an invalid variable, and for one that only a node has.
+        """
+    @overload
+    @staticmethod
+    def from_env(
+        *, encoding: Literal["bytes"], **defaults: Unpack[_GossiperOptions]
+    ) -> Gossiper[bytes]: ...
+    @overload
+    @staticmethod
+    def from_env(
+        *, encoding: Literal["json"], **defaults: Unpack[_GossiperOptions]
+    ) -> Gossiper[Any]: ...
+    @staticmethod
+    def _on_udp(local: str, reads_env: bool, /, **options: object) -> Gossiper[Any]: ...
+    @property
+    def host(self) -> Host[T]:
+        """The host for which this gossips."""
+    def on_send_error(self, address: _Key, reason: str) -> None:
+        """Tell the gossiper that a datagram could not be sent to `address`. The host logs a warning
+        with the `reason` at most once a minute, and the datagram counts as lost.
+        """
+    def metrics(self) -> str:
+        """Return the numbers of `counters` as text for Prometheus (`text/plain; version=0.0.4`)."""
+    def problems(self) -> list[str]:
+        """Return a message for each current problem, such as a silent seed, a sender with another
+        secret, a slow link, or members with different limits.
+        """
+    def report(self) -> dict[str, Any]:
+        """Return metrics, members, open channels, problems and the last warning of each kind, as a
+        `dict` for JSON.
+        """
+    def poll_close(self) -> bool:
+        """End the membership, and close the host. Returns True when that is done. Until then, keep
+        the gossiper running, and call this again after each `transmit`.
+
+        A host with a file stays a member, and the others show it as stopped. Any other host leaves.
+        The close ends when a member has confirmed the host's state, or after eight seconds. While
+        that state is still on its way, it lasts up to five minutes.
+
+        Raises `UnconfirmedError` if shared writes or messages of a host without a file may be lost,
+        and the errors of `Host.leave` and `Host.close`. The host is closed even then.
+        """
     def add_seed(self, address: _Key) -> None:
         """Add an address at which a member may be found. The next `transmit` calls it, even if it
         is a seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
@@ -1434,14 +1540,14 @@ class Gossiper(Generic[T]):
         """
     def timeout_ms(self) -> int:
         """Return the milliseconds from the last call until `transmit` has work, if nothing arrives
-        and nothing is written. They are 0 to 1,000.
+        and nothing is written. They are 0 to 1,000, and 0 after the start of a `wait_seen`.
         """
     @property
     def is_ready(self) -> bool:
         """Whether the host has the members and the keys of its cluster. It stays ready.
 
-        The first hosts of a cluster are ready after three intervals. A host whose seeds are all
-        silent does not become ready, unless it is one of its seeds.
+        By default, the first hosts of a cluster are ready after three seconds. A host whose seeds
+        are all silent does not become ready, unless it is one of its seeds.
         """
     def members(self) -> list[GossiperMember[T]]:
         """Return a `plasmid.GossiperMember` for this host, and each that has not left or been

@@ -314,3 +314,15 @@ fn a_member_fails_although_nobody_has_its_card_or_has_heard_from_it() {
     net.pump(0);
     net.until(VERDICT_MS, has_failed(9)).expect("a verdict");
 }
+
+#[test]
+fn a_short_failure_timeout_alone_makes_a_death_known_within_about_two_seconds() {
+    seeds(10, |seed| {
+        let timeout = Some(Duration::from_millis(1500));
+        let net = &mut cluster_with(seed, 8, &Config::default(), |it| it.failure_timeout = timeout);
+        net.delay_ms = (1, 1);
+        stay_alive(net, 0, 10_000);
+        net.stop(5);
+        assert!(net.until(2_300, has_failed(5)).is_some());
+    });
+}

@@ -384,3 +384,19 @@ fn seeds_that_are_cut_off_while_they_load_found_no_cluster() {
     net.loss = Box::new(|_, _| 0.0);
     net.until(15_000, Member::is_ready).expect("readiness");
 }
+
+#[test]
+fn a_seed_that_restarts_with_a_short_failure_timeout_founds_no_cluster() {
+    seeds(10, |seed| {
+        let net = &mut cluster(seed, 2);
+        share(net, 1, "flag", b"on");
+        net.stop(0);
+        net.run(30_000 + 100 * (seed % 10));
+        let mut options = options(0);
+        options.failure_timeout = Some(Duration::from_millis(1500));
+        net.processes[0] = Member::new(0, net.now_ms, Config::default(), options);
+        net.pump(0);
+        net.watch(5_000, |_, it| assert!(!it.is_ready() || has_shared("flag")(it)));
+        assert!(net.processes[0].is_ready());
+    });
+}

@@ -66,7 +66,10 @@ fn damaged_and_foreign_datagrams_change_nothing_and_cause_a_warning() {
     assert_eq!((member.transmit(net.now_ms), member.host.change_count()), (vec![], before));
     let refused = member.host.refused_messages();
     assert!(refused.malformed > 0 && refused.foreign > 0);
-    assert!(next_warning(&mut member.host).expect("a warning").contains("another cluster"));
+    for cause in ["malformed message", "the data comes from another cluster"] {
+        let warning = next_warning(&mut member.host).expect("a warning");
+        assert!(warning.contains(&format!("from 'h{NOBODY}': {cause}")), "{warning}");
+    }
 }
 
 #[test]

@@ -389,3 +389,53 @@ fn a_wait_names_the_members_that_it_cannot_call() {
     let text = waiting.timed_out().expect("no panic").to_string();
     assert!(text.contains("this host cannot call 'h3', as when NAT"), "{text}");
 }
+
+#[test]
+fn the_start_of_a_wait_makes_the_timeout_zero() {
+    let net = &mut cluster(1);
+    let _waiting = net.processes[0].0.host().begin_wait_seen(None, None).expect("an open host");
+    assert_eq!(net.processes[0].timeout_ms(), 0);
+    net.pump(0);
+    assert!(net.processes[0].timeout_ms() > 0);
+}
+
+/// Closes the first gossiper. Returns the result, and the time that it has taken.
+fn close(net: &mut Network<Program>) -> (Result<(), Error>, u64) {
+    let start = net.now_ms;
+    loop {
+        match net.processes[0].0.poll_close() {
+            Ok(false) => net.pump(0),
+            result => return (result.map(drop), net.now_ms - start),
+        }
+        net.run(50);
+    }
+}
+
+#[test]
+fn a_close_lasts_while_its_writes_are_on_their_way() {
+    let net = &mut cluster(1);
+    net.link(0).upload = Some(10_000);
+    let host = net.processes[0].0.host().clone();
+    host.shared().set("large", vec![7; 200_000]).expect("a write");
+    let (result, ms) = close(net);
+    assert!(result.is_ok() && ms > 20_000, "{result:?} after {ms} ms");
+    assert_eq!(host.set("load", "1"), Err(Error::Closed));
+    let has_value = |it: &Program| it.0.host().shared().get("large").expect("a host").is_some();
+    assert!(net.processes[1..].iter().any(has_value));
+}
+
+#[test]
+fn a_close_behind_a_partition_fails_only_if_it_loses_data() {
+    for has_write in [false, true] {
+        let net = &mut cluster(1);
+        net.loss = Box::new(|_, _| 1.0);
+        let host = net.processes[0].0.host().clone();
+        if has_write {
+            host.shared().set("sale", "on").expect("a write");
+        }
+        let (result, ms) = close(net);
+        assert_eq!(matches!(result, Err(Error::Unconfirmed(_))), has_write, "{result:?}");
+        assert!((7_000..9_000).contains(&ms), "{ms}");
+        assert_eq!(host.set("load", "1"), Err(Error::Closed));
+    }
+}

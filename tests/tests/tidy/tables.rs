@@ -1,6 +1,6 @@
 //! Checks the tables of the guide that come from the code. `UPDATE=1` rewrites them.
 
-use plasmid::{Node, OptionInfo, OptionType, Settings};
+use plasmid::{Gossiper, GossiperConfig, Node, OptionInfo, OptionType, Settings};
 
 use crate::tidy::files::{assert_current, read};
 
@@ -32,10 +32,12 @@ fn default_of(option: &OptionInfo) -> String {
 }
 
 fn row(option: &OptionInfo) -> String {
-    let only = match (option.is_for_host(), option.is_for_node()) {
-        (false, _) => " (nodes)",
-        (_, false) => " (hosts)",
-        _ => "",
+    let only = match (option.is_for_host(), option.is_for_node(), option.is_for_gossiper()) {
+        (true, true, _) => "",
+        (true, false, _) => " (hosts, gossipers)",
+        (false, true, true) => " (nodes, gossipers)",
+        (false, true, false) => " (nodes)",
+        (false, false, _) => " (gossipers)",
     };
     let (name, text) = (option.name(), option.description());
     format!("| `{name}`{only} | {} | {} | {text} |", type_of(option), default_of(option))
@@ -59,19 +61,41 @@ fn the_guide_lists_every_limit_with_its_default() {
     check_table(OPTIONS, "| Limit | Default | What it bounds |", limits.map(row));
 }
 
-#[test]
-fn the_guide_lists_every_metric() {
-    let node = Node::builder(format!("tidy-{}", std::process::id())).listen("").start();
-    let node = node.expect("a node");
-    let (metrics, mut counters) = (node.metrics(), node.counters().into_iter());
+/// Returns the cells of the row for each metric: its name with its label, its counters and its
+/// help.
+fn metric_rows(metrics: &str, counters: Vec<(&str, u64)>) -> Vec<[String; 3]> {
+    let mut counters = counters.into_iter();
     let row = |metric: &str| {
         let mut lines = metric.lines();
         let (name, help) = lines.next().and_then(|line| line.split_once(' ')).expect("a help text");
         let series: Vec<&str> = lines.skip(1).collect();
         let label = series[0].split(['{', '=']).nth(1).map(|label| format!("{{{label}}}"));
         let names: Vec<&str> = counters.by_ref().take(series.len()).map(|(name, _)| name).collect();
-        format!("| `{name}{}` | `{}` | {help} |", label.unwrap_or_default(), names.join("`, `"))
+        [format!("{name}{}", label.unwrap_or_default()), names.join("`, `"), help.into()]
     };
-    let head = "| Metric | Names in `stats()` | Meaning |";
-    check_table("docs/reference/monitoring.md", head, metrics.split("# HELP ").skip(1).map(row));
+    metrics.split("# HELP ").skip(1).map(row).collect()
+}
+
+#[test]
+fn the_guide_lists_every_metric() {
+    let node = Node::builder(format!("tidy-{}", std::process::id())).listen("").start();
+    let node = node.expect("a node");
+    let of_nodes = metric_rows(&node.metrics(), node.counters());
+    let host = Settings::new().create_host("a").expect("a host");
+    let gossiper = Gossiper::new(&host, GossiperConfig::new("a")).expect("a gossiper");
+    let counters = gossiper.counters().expect("an open host");
+    let of_gossipers = metric_rows(&gossiper.metrics().expect("an open host"), counters);
+
+    let row = |cells: &[String; 3]| {
+        let only = match (of_nodes.contains(cells), of_gossipers.contains(cells)) {
+            (true, true) => "",
+            (true, false) => " (nodes)",
+            (false, _) => " (gossipers)",
+        };
+        let [name, counters, help] = cells;
+        format!("| `{name}`{only} | `{counters}` | {help} |")
+    };
+    let all = of_nodes.iter().chain(of_gossipers.iter().filter(|it| !of_nodes.contains(it)));
+    let head = "| Metric | Names in `counters()` | Meaning |";
+    check_table("docs/reference/monitoring.md", head, all.map(row));
 }

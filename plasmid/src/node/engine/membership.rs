@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plasmid_core::MemberState;
+use plasmid_core::internal::changed_limits;
 use plasmid_core::wire::short_id;
 
 use crate::error::Error;
@@ -19,7 +20,6 @@ use crate::node::engine::io::{Setback, ignore_nonfatal};
 use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{GIVE_UP, scan_delay};
-use crate::node::limits;
 
 #[derive(Debug)]
 pub(super) struct Membership {
@@ -229,7 +229,7 @@ impl Membership {
 
     fn update_card(&mut self, card: Card) -> Result<bool, Error> {
         let Some(old) = &self.card else { return Ok(false) };
-        let limits = self.host.read(|host| limits::changed(&host.config().limits))?;
+        let limits = self.host.read(|host| changed_limits(&host.config().limits))?;
         let card = Card { is_stopped: old.is_stopped, place: self.place.clone(), limits, ..card };
         if card == *old { Ok(false) } else { self.write(card).map(|()| true) }
     }

@@ -1,4 +1,6 @@
-"""Gossip over your own asyncio streams. A `plasmid.Node` needs only the waits from here.
+"""Gossip over your own asyncio streams or UDP socket. A `plasmid.Node` needs only the waits.
+
+`gossip` runs a whole cluster on a UDP socket. On a stream, one peer starts the rounds:
 
     reader, writer = await asyncio.open_connection("10.0.0.7", 7946)
     await plasmid.aio.pull(host, reader, writer)  # the host now has everything that its peer had
@@ -22,5 +24,15 @@ every write can wait for the disk. So call them in a thread: `await asyncio.to_t
 from ._connection import Traffic, pull, serve, sync
 from ._ready import wait_ready
 from ._seen import wait_seen
+from ._udp import gossip, gossip_from_env
 
-__all__ = ["Traffic", "pull", "serve", "sync", "wait_ready", "wait_seen"]
+__all__ = [
+    "Traffic",
+    "gossip",
+    "gossip_from_env",
+    "pull",
+    "serve",
+    "sync",
+    "wait_ready",
+    "wait_seen",
+]
