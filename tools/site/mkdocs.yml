@@ -24,6 +24,7 @@ nav:
   - Guide:
       - docs/install.md
       - docs/own-transport.md
+      - docs/service.md
       - docs/c.md
       - docs/cluster.md
       - docs/keys.md

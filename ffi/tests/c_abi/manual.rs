@@ -149,6 +149,45 @@ fn three_hosts_find_each_other_over_udp() {
 }
 
 #[test]
+fn the_unit_test_of_the_service_passes() {
+    run(&mut Command::new(build(
+        "examples/cpp/service/shards_test.cpp",
+        CPP17,
+        Linking::Shared,
+        &[],
+    )));
+}
+
+#[test]
+#[ignore = "waits for a new cluster"]
+fn the_service_rotates_its_secret_and_hands_its_shards_over() {
+    let program = build("examples/cpp/service/service.cpp", CPP17, Linking::Shared, &[]);
+    let directory = scratch("service");
+    let secrets = directory.join("secrets");
+    std::fs::write(&secrets, SECRET).expect("a file");
+    let ports = free_ports::<2>();
+    let start = |at: usize| {
+        let mut command = Command::new(&program);
+        command.args(["127.0.0.1", &ports[at]]).arg(directory.join(at.to_string()));
+        command.env("PLASMID_SECRETS_FILE", &secrets).env("PLASMID_ID", at.to_string());
+        Member::start(command.env("PLASMID_SEEDS", format!("localhost:{}", ports[0])))
+    };
+    let first = start(0);
+    first.expect("owns 256 shards");
+    std::fs::write(&secrets, plasmid::new_secret().expect("a secret")).expect("a file");
+    first.signal(libc::SIGHUP);
+    first.expect("reloaded the secrets");
+
+    let second = start(1);
+    while second.lines(1) == ["owns 0 shards"] {}
+    let metrics = std::fs::read_to_string(directory.join("0")).expect("the metrics");
+    assert!(metrics.contains("plasmid_problems 0"), "{metrics}");
+    stop(first);
+    second.expect("owns 256 shards");
+    stop(second);
+}
+
+#[test]
 fn two_paced_hosts_gossip_over_udp() {
     let ports = free_ports::<2>();
     for host in start_ring("c/paced.c", &ports, |peer| format!("has readings of {peer}")) {
