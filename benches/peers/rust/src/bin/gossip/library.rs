@@ -12,6 +12,8 @@ pub(crate) struct Case {
     pub(crate) loss_percent: u8,
     pub(crate) budget: usize,
     pub(crate) delay_ms: u64,
+    /// The failure timeout of plasmid, unless it has its default.
+    pub(crate) timeout_ms: Option<u64>,
 }
 
 /// The link of one host, where it differs from that of the others.

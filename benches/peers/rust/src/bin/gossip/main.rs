@@ -21,10 +21,11 @@ mod simulated {
 }
 mod tables;
 
-const USUAL: Case = Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10 };
-const PARTS: [&str; 12] = [
-    "hosts", "loss", "budget", "delay", "transfer", "links", "shared", "long", "crowd", "steady",
-    "guests", "nat",
+const USUAL: Case =
+    Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10, timeout_ms: None };
+const PARTS: [&str; 13] = [
+    "hosts", "loss", "budget", "delay", "tuned", "transfer", "links", "shared", "long", "crowd",
+    "steady", "guests", "nat",
 ];
 const LIBRARIES: [&str; 3] = [Plasmid::NAME, Chitchat::NAME, Foca::NAME];
 
@@ -35,6 +36,10 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "loss" => [10, 20, 30].map(|loss_percent| Case { loss_percent, ..USUAL }).into(),
         "budget" => [512, 8192, 65_507].map(|budget| Case { budget, ..USUAL }).into(),
         "delay" => [1, 100].map(|delay_ms| Case { delay_ms, ..USUAL }).into(),
+        "tuned" => {
+            let lan = Case { delay_ms: 1, timeout_ms: Some(1500), ..USUAL };
+            vec![Case { hosts: 8, ..lan }, lan, Case { loss_percent: 30, ..lan }]
+        }
         "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
         "links" => vec![Case { hosts: 2, ..USUAL }],
         "shared" | "long" | "crowd" => vec![USUAL],
@@ -51,6 +56,7 @@ fn cases(part: &str) -> Option<Vec<Case>> {
                 loss_percent: loss.parse().ok().filter(|it| *it < 100)?,
                 budget: budget.parse().ok().filter(|it| (512..=65_507).contains(it))?,
                 delay_ms: delay.parse().ok().filter(|it| (1..=10_000).contains(it))?,
+                ..USUAL
             }]
         }
     })
@@ -114,6 +120,7 @@ fn main() -> ExitCode {
                 tables::head(tables::NAT);
                 cases.into_iter().for_each(tables::nat);
             }
+            "tuned" => print(&cases, &[Plasmid::NAME], false),
             "shared" => sharing::print_shared_links(),
             "long" => sharing::print_long_transfers(),
             "crowd" => sharing::print_crowds(cases[0]),

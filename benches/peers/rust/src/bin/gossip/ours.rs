@@ -1,6 +1,7 @@
 //! plasmid's gossiper, with default options.
 
 use std::cell::Cell;
+use std::time::Duration;
 
 use plasmid_core::{Config, GossiperConfig, MemberState};
 
@@ -33,6 +34,7 @@ impl Plasmid {
         let mut options = options(at);
         options.budget = case.budget;
         options.bytes_per_second = bytes_per_second;
+        options.failure_timeout = case.timeout_ms.map(Duration::from_millis);
         Plasmid::new(at, options, now_ms)
     }
 

@@ -49,7 +49,7 @@ pub(crate) fn head(columns: &[&str]) {
 }
 
 fn row<L: Library>(case: Case, columns: &[&str], figures: &[String]) {
-    let Case { hosts, loss_percent, budget, delay_ms } = case;
+    let Case { hosts, loss_percent, budget, delay_ms, .. } = case;
     let budget = L::FIXED_BUDGET.unwrap_or(budget);
     let start = [
         hosts.to_string(),
