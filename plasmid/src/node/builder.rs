@@ -210,12 +210,12 @@ impl NodeBuilder {
     /// Combines the settings with the defaults.
     fn resolve(self) -> Result<NodeOptions, Error> {
         let settings = self.settings?;
-        if let Some(name) = settings.misplaced(OptionInfo::is_for_node) {
-            let reason = match Settings::option(name)?.is_for_tests() {
+        if let Some(option) = settings.misplaced(OptionInfo::is_for_node) {
+            let reason = match option.is_for_tests() {
                 true => "it generates the value",
                 false => "it sends no datagrams",
             };
-            let text = format!("a node has no option {name}, because {reason}");
+            let text = format!("a node has no option {}, because {reason}", option.name());
             return Err(InvalidOption(text).into());
         }
         let defaults = self.defaults;

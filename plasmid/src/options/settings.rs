@@ -98,8 +98,8 @@ impl Settings {
     }
 
     /// Returns the first option that is set, but for which `applies` is false.
-    pub(crate) fn misplaced(&self, applies: fn(&OptionInfo) -> bool) -> Option<&'static str> {
-        self.given.iter().find(|(option, _)| !applies(option)).map(|(option, _)| option.name())
+    pub(crate) fn misplaced(&self, applies: fn(&OptionInfo) -> bool) -> Option<&OptionInfo> {
+        self.given.iter().map(|(option, _)| *option).find(|option| !applies(option))
     }
 
     /// Overrides `defaults` with the options that are set.
@@ -114,10 +114,10 @@ impl Settings {
     }
 
     fn host_values(&self) -> Result<Values, InvalidOption> {
-        let Some(name) = self.misplaced(OptionInfo::is_for_host) else {
+        let Some(option) = self.misplaced(OptionInfo::is_for_host) else {
             return Ok(self.apply(Values::default()));
         };
-        let option = Settings::option(name)?;
+        let name = option.name();
         let remedy = "a gossiper that is created from these options makes its own host";
         Err(InvalidOption(match (option.is_for_node(), option.is_for_gossiper()) {
             (true, true) => format!("only a node or a gossiper has the option {name}: {remedy}"),
@@ -127,7 +127,7 @@ impl Settings {
     }
 
     pub(crate) fn gossiper_values(&self) -> Result<Values, InvalidOption> {
-        match self.misplaced(OptionInfo::is_for_gossiper) {
+        match self.misplaced(OptionInfo::is_for_gossiper).map(OptionInfo::name) {
             Some(name) => Err(InvalidOption(format!("only a node has the option {name}"))),
             None => Ok(self.apply(Values::default())),
         }
