@@ -744,7 +744,8 @@ impl Engine {
         self.health.on_tick(routes.is_relaying(), roster, &self.links, self.now);
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
-        self.addresses.on_tick(!self.closing.has_begun(), cx);
+        let knows_siblings = cx.phase.is_settled() || !self.discovery.has_pending_port(false, cx);
+        self.addresses.on_tick(knows_siblings && !self.closing.has_begun(), cx);
         self.pushes.on_tick(routes);
         self.freshness.on_tick(&self.liveness, cx);
         // A node that has departed leaves the ring, which is no problem.

@@ -108,8 +108,9 @@ impl Addresses {
         }
     }
 
-    pub(super) fn on_tick(&self, is_running: bool, cx: &mut Context) {
-        let may_borrow = is_running && cx.phase.is_settled() && self.paused_until <= cx.now;
+    /// A node that still waits for its seeds may borrow too, because they may be waiting for it.
+    pub(super) fn on_tick(&self, may_borrow: bool, cx: &mut Context) {
+        let may_borrow = may_borrow && self.paused_until <= cx.now;
         if may_borrow && let Some(lowest) = self.borrowed.or(self.port) {
             let lower = FIRST_PORT..lowest;
             let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());

@@ -184,6 +184,19 @@ fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
     });
 }
 
+/// No new worker has a seed that answers, so all still search for the cluster.
+#[test]
+fn machines_behind_such_a_firewall_meet_if_they_reload_before_any_is_ready() {
+    let mut site = Site::new(1);
+    site.cluster.network.admitted_port = Some(7527);
+    let old = site.cluster.running();
+    let new = SEEDS.map(|machine| site.start(machine, WORKERS)).concat();
+    site.stop(&old);
+    assert!(new.iter().all(|at| !site.cluster.progress(*at).is_settled));
+    site.set("new", 8, None);
+    site.cluster.converge(3 * SECOND);
+}
+
 #[test]
 fn all_members_behind_such_a_firewall_confirm_to_the_command() {
     with_seeds(6, |seed| {
