@@ -6,7 +6,7 @@
 //! the span of a made-up key, for one writer or for all. Hosts that exchange their tables end up
 //! with equal ones.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
@@ -38,21 +38,45 @@ const fn place(span: &Span) -> SpanPlace {
     }
 }
 
+/// The place of a span among those of its writer. A full table drops the last ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    kind: SpanKind,
+    to: Reverse<u64>,
+    place: SpanPlace,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum SpanKind {
+    Overflow,
+    Writer,
+    Key,
+}
+
+const fn rank(span: &Span) -> Rank {
+    let kind = match span.key {
+        key if key == overflow_key(span.writer) => SpanKind::Overflow,
+        0 => SpanKind::Writer,
+        _ => SpanKind::Key,
+    };
+    Rank { kind, to: Reverse(span.to), place: place(span) }
+}
+
 fn hash(span: &Span) -> u64 {
     [span.key, span.writer, span.from, span.to].into_iter().fold(0, |hash: u64, word| {
         (hash.rotate_left(29) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32)
     })
 }
 
-/// The spans of one writer do not overlap, and a key has at most one span.
+/// The spans of one writer do not overlap, and include no span of a key that it has written. A key
+/// has at most one span.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Spans {
     /// Each span has the value of `changes` after its last change.
     all: BTreeMap<SpanPlace, (Span, u64)>,
+    by_writer: BTreeMap<ShortId, BTreeSet<Rank>>,
     checksum: u64,
     pub(crate) changes: u64,
-    /// The value of `changes` at the last [`trim`](Spans::trim).
-    trimmed: u64,
 }
 
 impl Spans {
@@ -123,57 +147,79 @@ impl Spans {
             self.remove(&held);
             span = joined(held, span);
         }
+        if span.key == 0 {
+            self.included_in(&span).iter().for_each(|included| self.remove(included));
+        }
         self.changes += 1;
         self.checksum = self.checksum.wrapping_add(hash(&span));
         self.all.insert(place(&span), (span, self.changes));
+        self.by_writer.entry(span.writer).or_default().insert(rank(&span));
         if self.all.len() >= 2 * MAX_SPANS {
             self.trim();
         }
     }
 
+    /// The spans of keys that lie within the span of a writer.
+    fn included_in(&self, outer: &Span) -> Vec<Span> {
+        let Some(ranks) = self.by_writer.get(&outer.writer) else { return Vec::new() };
+        let ending_within = |kind| {
+            let at = |to, key| Rank { kind, to: Reverse(to), place: SpanPlace::Key(key) };
+            ranks.range(at(outer.to, 0)..=at(outer.from.min(outer.to), ShortId::MAX))
+        };
+        let found = [SpanKind::Overflow, SpanKind::Key].into_iter().flat_map(ending_within);
+        found.map(|it| self.all[&it.place].0).filter(|span| outer.from <= span.from).collect()
+    }
+
     fn remove(&mut self, span: &Span) {
         self.all.remove(&place(span));
         self.checksum = self.checksum.wrapping_sub(hash(span));
-    }
-
-    pub(crate) const fn is_trim(&self) -> bool {
-        self.trimmed == self.changes
-    }
-
-    /// Removes the spans of keys that their writer's span includes, and then those beyond
-    /// [`MAX_SPANS`].
-    pub(crate) fn trim(&mut self) {
-        let is_included = |span: &Span| span.key != 0 && self.is_within_writer(span);
-        for span in Vec::from_iter(self.since(0).filter(is_included)) {
-            self.remove(&span);
+        if let Some(ranks) = self.by_writer.get_mut(&span.writer)
+            && ranks.remove(&rank(span))
+            && ranks.is_empty()
+        {
+            self.by_writer.remove(&span.writer);
         }
-        while self.all.len() > MAX_SPANS {
-            let surplus = self.surplus();
-            surplus.iter().for_each(|(_, span)| self.remove(span));
+    }
+
+    pub(crate) fn is_trim(&self) -> bool {
+        self.all.len() <= MAX_SPANS
+    }
+
+    /// Removes the spans beyond [`MAX_SPANS`].
+    pub(crate) fn trim(&mut self) {
+        while !self.is_trim() {
             // Keys that several hosts overwrite would keep all recent versions in doubt. The spans
             // of their writers usually cover their values.
-            for (rank, span) in surplus.into_iter().filter(|(_, it)| it.writer != ANY_WRITER) {
-                let writer = if rank == 0 { ANY_WRITER } else { span.writer };
+            let dropped = self.drop_surplus().into_iter().rev();
+            for (was_last, span) in dropped.filter(|(_, it)| it.writer != ANY_WRITER) {
+                let writer = if was_last { ANY_WRITER } else { span.writer };
                 self.add(Span { key: overflow_key(writer), writer, ..span });
             }
         }
-        self.trimmed = self.changes;
     }
 
-    /// The spans beyond [`MAX_SPANS`], each with its rank among those of its writer. The writers
-    /// with the most spans lose their oldest ones. So the short-lived keys of a busy writer do not
-    /// displace the one key of another.
-    fn surplus(&self) -> Vec<(usize, Span)> {
-        let mut all = Vec::from_iter(self.since(0));
-        all.sort_by_key(|it| {
-            (it.writer, it.key != overflow_key(it.writer), it.key != 0, Reverse(it.to))
-        });
-        let writers = all.chunk_by(|one, other| one.writer == other.writer);
-        let mut ranked =
-            Vec::from_iter(writers.flat_map(|spans| spans.iter().copied().enumerate()));
-        ranked
-            .sort_by_key(|(rank, it)| (*rank, it.key != overflow_key(ANY_WRITER), Reverse(it.to)));
-        ranked.split_off(MAX_SPANS)
+    /// Removes the spans beyond [`MAX_SPANS`]. Returns each with whether it was the last of its
+    /// writer. The writers with the most spans lose their oldest ones. So the short-lived keys of a
+    /// busy writer do not displace the one key of another.
+    fn drop_surplus(&mut self) -> Vec<(bool, Span)> {
+        let next_of = |this: &Self, writer: ShortId| {
+            let ranks = this.by_writer.get(&writer)?;
+            let last = *ranks.last()?;
+            let is_ordinary = last.place != SpanPlace::Key(overflow_key(ANY_WRITER));
+            Some((ranks.len(), is_ordinary, last.to, writer, last.place))
+        };
+        let mut next =
+            BinaryHeap::from_iter(self.by_writer.keys().filter_map(|it| next_of(self, *it)));
+        let mut dropped = Vec::new();
+        while !self.is_trim()
+            && let Some((count, .., writer, place)) = next.pop()
+        {
+            let (span, _) = self.all[&place];
+            self.remove(&span);
+            dropped.push((count == 1, span));
+            next.extend(next_of(self, writer));
+        }
+        dropped
     }
 }
 
@@ -208,6 +254,31 @@ mod tests {
         assert_eq!(forwards.since(0).collect::<Vec<_>>(), expected);
         assert_eq!(forwards.outline(), backwards.outline());
         assert_eq!(forwards.of_writer(1, 31), None);
+    }
+
+    /// The rules of the protocol, applied to all spans at once.
+    fn trimmed(mut all: Vec<Span>) -> Vec<Span> {
+        all.sort_by_key(place);
+        all.sort_by_key(|it| (it.writer, it.key != 0, Reverse(it.to)));
+        let writers = all.chunk_by(|one, other| one.writer == other.writer);
+        let mut ranked = Vec::from_iter(writers.flat_map(|it| it.iter().copied().enumerate()));
+        ranked.sort_by_key(|(rank, it)| (*rank, Reverse(it.to)));
+        ranked.split_off(MAX_SPANS).into_iter().map(|(_, span)| span).collect()
+    }
+
+    #[test]
+    fn a_full_table_drops_the_spans_that_the_protocol_names() {
+        let mut rng = fastrand::Rng::with_seed(crate::random::first_seed());
+        let mut table = Spans::default();
+        for key in 1..=MAX_SPANS as u64 + 3_000 {
+            let version = rng.u64(1..5_000);
+            let key = if key % 50 == 0 { 0 } else { key };
+            table.add(span(key, rng.u64(1..200).min(rng.u64(1..200)), version, version + 20));
+        }
+        let all = Vec::from_iter(table.since(0));
+        assert!(all.iter().all(|span| span.key == 0 || !table.is_within_writer(span)));
+        let dropped = table.drop_surplus().into_iter().rev().map(|(_, span)| span);
+        assert_eq!(Vec::from_iter(dropped), trimmed(all));
     }
 
     #[test]
