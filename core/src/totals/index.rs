@@ -22,6 +22,9 @@ use crate::totals::total::Total;
 /// How often a record is checked again that seems expired, while the host's clock may be wrong.
 const RECHECK_MS: u64 = 10_000;
 
+/// A review visits all totals. So there is this much time between two, however often a host ticks.
+const REVIEW_MS: u64 = 900;
+
 #[derive(Debug, Default)]
 pub(super) struct TotalsIndex {
     totals: HashTable<Total>,
@@ -35,6 +38,7 @@ pub(super) struct TotalsIndex {
     ended_weight: usize,
     /// The time from which [`review`](TotalsIndex::review) has work to do.
     due_ms: u64,
+    reviewed_ms: u64,
     /// Spare memory for a merge.
     line: Vec<Share>,
     replaced: Vec<RecordId>,
@@ -45,7 +49,7 @@ impl TotalsIndex {
         TotalsIndex { hasher, due_ms: u64::MAX, ..TotalsIndex::default() }
     }
 
-    /// The number of totals, without those that had ended at the last tick.
+    /// The number of totals, without those that had ended at the last review.
     pub(super) fn len(&self) -> usize {
         self.totals.len().saturating_sub(self.ended)
     }
@@ -197,9 +201,10 @@ impl TotalsIndex {
     /// Drops the expired records, and extends the life of the shares from [`Total::prolonged`].
     /// `has_expired` gets the start and the expiry time of a record.
     pub(super) fn review(&mut self, now_ms: u64, has_expired: impl Fn(u64, u64) -> bool) {
-        if now_ms < self.due_ms {
+        if now_ms < self.due_ms || now_ms.abs_diff(self.reviewed_ms) < REVIEW_MS {
             return;
         }
+        self.reviewed_ms = now_ms;
         let mut due_ms = u64::MAX;
         let mut prolonged = Vec::new();
         let mut is_gone = |start_ms, end_ms, expiry_ms| {
