@@ -1,9 +1,11 @@
 //! JSON in the form of JavaScript's `JSON.stringify`: UTF-8, without spaces.
 
 use pyo3::exceptions::{PyRecursionError, PyStopIteration, PyValueError};
+use pyo3::intern;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyBool, PyDict, PyFloat, PyInt, PyList, PyString, PyTuple};
+use serde_json::value::RawValue;
 
 use crate::argument::{Bytes, number, type_error};
 
@@ -26,16 +28,19 @@ fn write(value: &Bound<'_, PyAny>, depth: usize, json: &mut Vec<u8>) -> PyResult
     if value.is_none() {
         json.extend(b"null");
     } else if let Ok(flag) = value.cast::<PyBool>() {
-        json.extend(flag.is_true().to_string().bytes());
+        serde_json::to_writer(json, &flag.is_true()).map_err(invalid)?;
     } else if value.is_instance_of::<PyInt>() {
-        json.extend(&*number::<PyInt>(value)?);
+        match value.extract::<i64>() {
+            Ok(small) => serde_json::to_writer(json, &small).map_err(invalid)?,
+            Err(_) => json.extend(&*number::<PyInt>(value)?),
+        }
     } else if let Ok(float) = value.cast::<PyFloat>() {
         if !float.value().is_finite() {
             return Err(PyValueError::new_err(format!("JSON has no number {float}")));
         }
         json.extend(&*number::<PyFloat>(value)?);
-    } else if value.is_instance_of::<PyString>() {
-        write_string(value, json)?;
+    } else if let Ok(text) = value.cast::<PyString>() {
+        write_string(text, json)?;
     } else if value.is_instance_of::<PyList>() || value.is_instance_of::<PyTuple>() {
         json.push(b'[');
         for (at, item) in value.try_iter()?.enumerate() {
@@ -45,13 +50,14 @@ fn write(value: &Bound<'_, PyAny>, depth: usize, json: &mut Vec<u8>) -> PyResult
         json.push(b']');
     } else if value.is_instance_of::<PyDict>() {
         json.push(b'{');
-        for (at, pair) in value.call_method0("items")?.try_iter()?.enumerate() {
+        for (at, pair) in value.call_method0(intern!(value.py(), "items"))?.try_iter()?.enumerate()
+        {
             let (key, item): (Bound<'_, PyAny>, Bound<'_, PyAny>) = pair?.extract()?;
-            if !key.is_instance_of::<PyString>() {
+            let Ok(key) = key.cast::<PyString>() else {
                 return Err(type_error(&key, "str as the key of a dict in JSON"));
-            }
+            };
             json.extend((at > 0).then_some(b','));
-            write_string(&key, json)?;
+            write_string(key, json)?;
             json.push(b':');
             write(&item, depth + 1, json)?;
         }
@@ -62,7 +68,10 @@ fn write(value: &Bound<'_, PyAny>, depth: usize, json: &mut Vec<u8>) -> PyResult
     Ok(())
 }
 
-fn write_string(text: &Bound<'_, PyAny>, json: &mut Vec<u8>) -> PyResult<()> {
+fn write_string(text: &Bound<'_, PyString>, json: &mut Vec<u8>) -> PyResult<()> {
+    if let Ok(text) = text.to_str() {
+        return serde_json::to_writer(json, text).map_err(invalid);
+    }
     static QUOTE: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let quoted = QUOTE.import(text.py(), "json.encoder", "encode_basestring")?.call1((text,))?;
     // UTF-8 has no lone surrogates. They become escapes such as `\ud800`, which JSON has too.
@@ -70,6 +79,15 @@ fn write_string(text: &Bound<'_, PyAny>, json: &mut Vec<u8>) -> PyResult<()> {
         &*quoted.call_method1("encode", ("utf-8", "backslashreplace"))?.extract::<Bytes>()?,
     );
     Ok(())
+}
+
+fn invalid(error: serde_json::Error) -> PyErr {
+    PyValueError::new_err(error.to_string())
+}
+
+/// Whether the bytes are JSON.
+pub(crate) fn is_valid(json: &[u8]) -> bool {
+    serde_json::from_slice::<&RawValue>(json).is_ok()
 }
 
 /// Decodes a value. The inner error says why the bytes are not JSON.
