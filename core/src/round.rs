@@ -120,7 +120,7 @@ impl Reconciler {
     pub(crate) fn begin(&mut self, state: &mut State, terms: &Terms) -> Plan {
         let usual = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
         let (request, sweeps) = if terms.policy.sweeps {
-            self.sweep.request(state, terms.full_budget, usual)
+            self.sweep.request(state, terms, usual)
         } else {
             (usual, false)
         };
@@ -252,7 +252,7 @@ impl Reconciler {
     ) {
         let own = &mut state.own_writer(sink);
         if sender != Standing::Doubtful && own.env().clock.is_some() {
-            note_signs_of_life(own, identity, message);
+            note_signs_of_life(own, identity, message, cx);
         }
         if sender == Standing::Member {
             own.map.acks.on_message(&own.copies, own.copies.env(), message, cx.own);
@@ -263,6 +263,11 @@ impl Reconciler {
             self.sweep = cx.sweep;
         }
         self.room_needed = cx.room_needed;
+    }
+
+    /// Whether the last rounds have found hardly any difference.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.sizing.is_idle()
     }
 
     /// Ends the sweep, because a round on a channel takes its place.
@@ -288,9 +293,12 @@ fn note_signs_of_life(
     own: &mut OwnWriter<'_, impl OwnSink>,
     identity: &mut Identity,
     message: &Message<'_>,
+    cx: &Context,
 ) {
     let Sender { short, generation, .. } = message.sender;
-    own.copies.note_alive(short, generation as u16, 0, None);
+    let complete_copy = own.copies.at(short).filter(|_| cx.is_in_sync());
+    let version = complete_copy.map(|copy| copy.max_version);
+    own.copies.note_alive(short, generation as u16, 0, version);
     for HeardLine { short, generation, age_ms, version } in message.heard.into_iter().flatten() {
         if short == own.copies.own_short() {
             identity.note_twin_alive(own, generation, age_ms);

@@ -18,6 +18,7 @@ use crate::gossiper::steps::stays;
 use crate::gossiper::{compose, partners};
 use crate::host::Host;
 use crate::round::terms::Terms;
+use crate::state::view::View;
 use crate::warnings::warning::Warning;
 use crate::wire::call::StartStage;
 use crate::wire::short::ShortId;
@@ -40,9 +41,15 @@ pub(super) struct Caller<'a> {
 impl Caller<'_> {
     /// Sends the attempts that are due, as far as the outlet has room.
     pub(super) fn send_attempts(&mut self, host: &mut Host) {
+        let is_idle = self.stage == StartStage::Ready
+            && host.reconciler.is_idle()
+            && !host.silence.needs_signs();
         while self.outlet.has_room_for_call()
-            && let Some(attempt) =
-                self.calls.next_attempt(|it| detector::is_needed(self.members, it), self.now)
+            && let Some(attempt) = self.calls.next_attempt(
+                |it| detector::is_needed(self.members, it),
+                |member| is_idle && takes_brief_rounds(host.view(), member),
+                self.now,
+            )
         {
             // A secret that the program has added since the start takes a part of the budget.
             match host.view().syn_terms(self.pace.budget) {
@@ -55,6 +62,7 @@ impl Caller<'_> {
     fn send(&mut self, host: &mut Host, attempt: &Attempt, mut terms: Terms) {
         terms.call = Some(attempt.section);
         terms.stage = self.stage;
+        terms.is_brief = attempt.is_brief;
         terms.accepts_channels = stays(host);
         terms.stream.is_pull = attempt.purpose != Purpose::Confirm
             && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
@@ -115,4 +123,10 @@ impl Caller<'_> {
             self.outlet.add(&witnesses[turn].address, datagram);
         }
     }
+}
+
+/// A member of 0.1.5, whose card has no version, answers no brief Syn.
+fn takes_brief_rounds(view: &View, member: ShortId) -> bool {
+    let copy = view.copies.at(member);
+    copy.is_some_and(|copy| view.copies.participant(&view.env, copy).library_version().is_some())
 }

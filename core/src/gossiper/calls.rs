@@ -38,6 +38,8 @@ pub(super) struct Attempt {
     pub(super) section: CallSection,
     /// Whether it is a Syn, and not a ping.
     pub(super) is_round: bool,
+    /// Whether that Syn is [brief](crate::round::terms::Terms::is_brief).
+    pub(super) is_brief: bool,
     /// Whether the callee has just become overdue.
     pub(super) is_overdue: bool,
     pub(super) probe: Option<Probe>,
@@ -168,23 +170,27 @@ impl Calls {
     }
 
     /// Returns the next attempt that is due. It ends the calls before it that `is_needed` refuses.
+    /// A regular round starts brief if `may_be_brief` with its member.
     pub(super) fn next_attempt(
         &mut self,
         is_needed: impl Fn(&Call) -> bool,
+        may_be_brief: impl Fn(ShortId) -> bool,
         now: u64,
     ) -> Option<Attempt> {
         loop {
             let token = self.open.all().next().filter(|call| call.due <= now)?.token;
             let mut call = self.open.take(token)?;
             if is_needed(&call) {
-                let attempt = self.attempt(&mut call, now);
+                let is_first = call.purpose == Purpose::Round && call.lost_rounds == 0;
+                let is_brief = is_first && call.callee.member.is_some_and(may_be_brief);
+                let attempt = self.attempt(&mut call, is_brief, now);
                 self.open.add(call);
                 return Some(attempt);
             }
         }
     }
 
-    fn attempt(&self, call: &mut Call, now: u64) -> Attempt {
+    fn attempt(&self, call: &mut Call, is_brief: bool, now: u64) -> Attempt {
         let retry_ms = self.congestion.retry_ms(call.callee.trip_ms);
         call.attempts += 1;
         // A member answers pings, which show whether the last answer is lost or only late.
@@ -215,7 +221,8 @@ impl Calls {
             _ => next_at,
         };
         let token = call.token.wrapping_add(now - call.started);
-        if is_round {
+        // If a brief Syn is answered like a ping, the round starts again as if it were lost.
+        if is_round && !is_brief {
             call.round_token = token;
         }
         let mut attempt = Attempt {
@@ -224,6 +231,7 @@ impl Calls {
             started: call.started,
             section: CallSection::Ask { token },
             is_round,
+            is_brief,
             probe: None,
             is_overdue: !call.purpose.is_for_suspect() && call.attempts == OVERDUE,
         };

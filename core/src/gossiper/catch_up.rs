@@ -55,7 +55,7 @@ pub(crate) struct Channels {
     /// No pull starts before this time. The last one has brought updates that the host refuses, and
     /// the next one would bring them again.
     rests_until: u64,
-    /// The size of the sketch for a peer that differs in much. It follows the last transfers.
+    /// The size of the sketch for a peer that differs in much. It is a moving average.
     cells: usize,
 }
 
@@ -128,7 +128,7 @@ impl Channels {
             }
             Ok(Some(TransferOutcome::CaughtUp { updates, .. })) if is_over => {
                 let needed = (CELLS_PER_UPDATE * updates).min(2 * self.cells);
-                self.cells = needed.max(self.cells - self.cells / 8).clamp(MIN_CELLS, MAX_CELLS);
+                self.cells = self.cells.midpoint(needed).clamp(MIN_CELLS, MAX_CELLS);
             }
             _ => {}
         }

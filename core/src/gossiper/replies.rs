@@ -1,6 +1,8 @@
 //! Decides what the source of a datagram gets in return. A source can be forged, so it gets at most
 //! one datagram for each that it sends.
 
+use alloc::vec::Vec;
+
 use fastrand::Rng;
 
 use crate::gossiper::arrival::ReceivedMessage;
@@ -16,6 +18,7 @@ use crate::gossiper::steps::stays;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::terms::Terms;
+use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Kind;
@@ -59,6 +62,11 @@ impl Replier<'_> {
             _ if message.kind == Kind::Syn => Some(self.answer(0, lacks)),
             _ => None,
         };
+        if message.kind == Kind::Syn && section.is_some() && message.heard.is_none() {
+            // `reply` drops an answer that is too long for a source that may be forged.
+            terms.is_brief = true;
+            terms.budget = terms.budget.max(MIN_BUDGET);
+        }
         // Each round of a ready member would bring a newcomer a part of what its pull is bringing.
         if !self.outlet.has_room_for_answer() || is_loading && arrival.is_ready_members_round() {
             terms.budget = 0;
@@ -75,7 +83,12 @@ impl Replier<'_> {
         terms: &Terms,
     ) -> usize {
         let ReceivedMessage { message, source, .. } = arrival;
-        let mut reply = answer.message.take();
+        let route = self.members.route(message.sender.short);
+        let is_members_address = route.is_some_and(|route| route.address() == *source);
+        let is_allowed = |bytes: &Vec<u8>| {
+            !terms.is_brief || is_members_address || terms.allows_answer(bytes.len())
+        };
+        let mut reply = answer.message.take().filter(is_allowed);
         let section = Extensions::call(message);
         let is_call = matches!(section, Some(CallSection::Ask { .. }));
         // A gossiper repeats a call that gets no reply, so another datagram can take its place.

@@ -28,9 +28,16 @@ pub(crate) struct Silence {
     awake_since: u64,
     /// The time at which the host last looked for silent participants.
     checked_at: u64,
+    needs_signs: bool,
 }
 
 impl Silence {
+    /// Whether some participant that counts as alive has been silent for an eighth of
+    /// `evict_after`. Peers may have later signs of life.
+    pub(crate) const fn needs_signs(&self) -> bool {
+        self.needs_signs
+    }
+
     /// Evicts silent participants if a check is due. `before` is the clock at the previous tick.
     pub(crate) fn tick(
         &mut self,
@@ -49,11 +56,12 @@ impl Silence {
         }
     }
 
-    fn evict_silent(&self, writer: &mut OwnWriter<'_, impl OwnSink>, after: u64, now_ms: u64) {
+    fn evict_silent(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>, after: u64, now_ms: u64) {
         let mut unknown: Vec<ShortId> = Vec::new();
         let mut silent: Vec<(u64, Vec<u8>)> = Vec::new();
         let mut present = 0;
         let mut quiet = 0;
+        self.needs_signs = false;
         for (short, copy) in writer.copies.others() {
             if copy.status != Status::Present {
                 continue;
@@ -65,6 +73,8 @@ impl Silence {
             let last = evidence.heard_at.unwrap_or(evidence.since).max(self.awake_since);
             let silence = now_ms - last;
             present += 1;
+            let is_alive = copy.extras.member_state == MemberState::Alive;
+            self.needs_signs |= is_alive && silence > after / 8;
             let is_stopped = copy.extras.member_state == MemberState::Stopped;
             quiet += u64::from(silence > after / 2 && !is_stopped);
             let after = if is_stopped { after.saturating_mul(STOPPED_FACTOR) } else { after };

@@ -31,7 +31,7 @@ pub(crate) fn answer(
     let mut excerpts = Vec::new();
     grant.cut(view, &mut missing, &mut excerpts, terms.budget);
 
-    let mut request = choose_request(message, wants, &summary, terms);
+    let mut request = choose_request(view, message, wants, &summary, terms);
     let mut asked = None;
     if terms.policy.resumes
         && let Some(rest) =
@@ -127,6 +127,7 @@ fn note_findings(
 }
 
 fn choose_request(
+    view: &View,
     message: &Message<'_>,
     wants: Vec<Wanted>,
     summary: &ComparisonSummary,
@@ -136,7 +137,7 @@ fn choose_request(
         // The peer's sketch was too small to decode. Send a larger sketch or a digest, so that
         // the peer can find the differences.
         Kind::Syn if !terms.is_sufficient(summary) => {
-            Request::after_failure(message, summary.coverage)
+            Request::after_failure(view, message, summary.coverage, terms)
         }
         // The peer only wants to receive.
         Kind::Syn if message.pull => Request::Nothing,

@@ -66,3 +66,10 @@ pub(crate) struct Context {
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     pub(crate) room_needed: usize,
 }
+
+impl Context {
+    /// Whether the message is a Syn that has shown the two hosts to hold the same state.
+    pub(crate) fn is_in_sync(&self) -> bool {
+        self.is_complete_syn && self.differences == Some(0)
+    }
+}

@@ -18,6 +18,7 @@ use crate::sketch::round_up_size;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
+use crate::wire::extensions::Extensions;
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
 use crate::wire::short::ShortId;
@@ -61,12 +62,13 @@ pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
 const MAX_HEARD_CANDIDATES: usize = 16;
 
 /// Writes the request, and then as many of the `heard`, `acked` and `refused` sections as fit.
-/// `peer` is the receiver's short id and generation, if known.
+/// `peer` is the receiver's short id and generation, if known. A brief message has no `heard`.
 pub(crate) fn describe(
     out: &mut Writer,
     view: &View,
     request: &Request,
     peer: Option<(ShortId, u64)>,
+    is_brief: bool,
     rng: &mut Rng,
     terms: &Terms,
 ) {
@@ -87,7 +89,9 @@ pub(crate) fn describe(
     {
         twin = Some((short, copy));
     }
-    out.heard(|out, space| heard(view, twin, rng, out, space));
+    if !is_brief {
+        out.heard(|out, space| heard(view, twin, rng, out, space));
+    }
     put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
     {
@@ -146,8 +150,19 @@ impl Request {
     /// The request is normally a sketch four times as large, or a digest if the sketch cannot grow.
     /// If nearly all cells were occupied, the larger sketch may fail too. A digest is then
     /// preferred even at four times the size of that sketch.
-    pub(crate) fn after_failure(message: &Message<'_>, coverage: Coverage) -> Self {
+    pub(crate) fn after_failure(
+        view: &View,
+        message: &Message<'_>,
+        coverage: Coverage,
+        terms: &Terms,
+    ) -> Self {
         let size = message.sketch.map_or(MAX_CELLS, |sketch| sketch.size());
+        let are_gossipers = terms.accepts_channels && Extensions::accepts_channels(message);
+        let least_len = (4 * size * CELL_LEN).min(view.held_count() * SHORT_LINE_LEN);
+        if are_gossipers && !terms.policy.resumes && least_len > terms.full_budget {
+            // No request that fits would find much. Any partial one makes the peer open a channel.
+            return Request::Digest(MIN_REQUEST_LEN);
+        }
         let is_full =
             matches!(coverage, Coverage::PartialSketch { undecoded } if 4 * undecoded >= 3 * size);
         let largest = if is_full { MAX_CELLS / 4 } else { MAX_CELLS };
@@ -155,7 +170,9 @@ impl Request {
             return Request::Digest(usize::MAX);
         }
         let digest_factor = if is_full && size >= MIN_RETRY_CELLS { 4 } else { 1 };
-        Request::Sketch { cells: (4 * size).max(MIN_RETRY_CELLS), digest_factor }
+        // A gossiper tries again if this one fails too. Any other host would list all its keys.
+        let growth = if are_gossipers && terms.policy.resumes { 2 } else { 4 };
+        Request::Sketch { cells: (growth * size).max(MIN_RETRY_CELLS), digest_factor }
     }
 
     pub(crate) const fn is_empty(&self) -> bool {

@@ -39,6 +39,13 @@ impl Terms {
         (answer_len + seal_len).div_ceil(MAX_AMPLIFICATION) - seal_len
     }
 
+    /// Whether [`MAX_AMPLIFICATION`] allows an answer of `len` bytes, after sealing.
+    pub(crate) fn allows_answer(&self, len: usize) -> bool {
+        !self.pads()
+            || self.full_budget > MAX_DATAGRAM
+            || len <= MAX_AMPLIFICATION * self.received_len
+    }
+
     /// Compresses and seals `message` as configured. `seed` determines the nonce, and must be a
     /// fresh random number for each message.
     pub(crate) fn pack(&self, mut message: Vec<u8>, has_updates: bool, seed: u64) -> Vec<u8> {

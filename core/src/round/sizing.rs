@@ -79,6 +79,10 @@ impl Sizing {
         });
     }
 
+    pub(crate) fn is_idle(&self) -> bool {
+        self.mean.is_some_and(|mean| mean < IDLE_MEAN)
+    }
+
     /// Chooses between a digest and a sketch for the next Syn, and its size. `participants` is the
     /// number of participants that the host knows, and `changes` is its change count.
     pub(crate) fn next_request(
@@ -97,10 +101,9 @@ impl Sizing {
         if self.rounds.is_multiple_of(every) {
             return Request::Digest(DIGEST_LEN);
         }
-        let cells = match self.mean.unwrap_or(INITIAL_DIFFERENCES * SCALE) {
-            mean if mean < IDLE_MEAN => 1,
-            mean => mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS,
-        };
+        let mean = self.mean.unwrap_or(INITIAL_DIFFERENCES * SCALE);
+        let cells =
+            if self.is_idle() { 1 } else { mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS };
         let has_pushes = terms.stream.pushes == PushMode::Agreed;
         let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
         let mut cells = terms.stream.min_cells.max(cells as usize);

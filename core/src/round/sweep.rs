@@ -13,6 +13,7 @@ use fastrand::Rng;
 use crate::config::Digests;
 use crate::round::compare::Coverage;
 use crate::round::describe::Request;
+use crate::round::terms::Terms;
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -37,6 +38,9 @@ const MIN_LAP: usize = 4;
 
 /// The minimum number of cells in a sketch during a sweep.
 const MIN_CELLS: usize = 48;
+
+/// The sketch of a gossiper that expects to need a channel. It takes the place of the padding.
+const TOKEN_CELLS: usize = 16;
 
 /// A pass over all short ids in ascending order, with one partial digest in each round.
 #[derive(Clone, Copy, Debug, Default)]
@@ -75,9 +79,10 @@ impl Sweep {
     pub(super) fn request(
         &mut self,
         view: &View,
-        budget: usize,
+        terms: &Terms,
         usual: Request,
     ) -> (Request, bool) {
+        let budget = terms.full_budget;
         let largest = largest_sketch(view, budget);
         let lap = lap(view, budget);
         self.awaits_ack = false;
@@ -89,7 +94,8 @@ impl Sweep {
             (Phase::Sketch, _) => (2 * self.cells).max(MIN_CELLS).min(largest),
             // Cap the sketch. One that does not fit becomes a partial digest, which shows less.
             (Phase::Idle, Request::Sketch { cells, .. }) if lap > MIN_LAP && largest > 0 => {
-                largest.min(*cells)
+                let is_hopeless = terms.accepts_channels && *cells > 2 * largest;
+                largest.min(if is_hopeless { TOKEN_CELLS } else { *cells })
             }
             (Phase::Idle, Request::Sketch { cells, .. }) => *cells,
             (Phase::Idle | Phase::Sample, _) => {

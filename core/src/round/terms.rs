@@ -42,6 +42,8 @@ pub struct Terms {
     pub(crate) accepts_channels: bool,
     /// Whether to send the section `skipped`.
     pub(crate) has_skipped: bool,
+    /// Whether the round is *brief*: it has no `heard` and no padding while the hosts are in sync.
+    pub(crate) is_brief: bool,
     /// The section `stage` to send.
     pub(crate) stage: StartStage,
     /// The part of `budget` for the whole ledger, or 0 if the message has at most a page of it.
@@ -181,6 +183,7 @@ impl View {
             call: None,
             accepts_channels: false,
             has_skipped: false,
+            is_brief: false,
             stage: StartStage::Ready,
             ledger_bytes: 0,
         }

@@ -82,7 +82,8 @@ pub(super) fn write(
     };
     let start = out.len();
     let for_request = space - for_updates - for_extensions;
-    out.within(for_request, |out| describe(out, view, &request, peer, rng, terms));
+    let is_brief = terms.is_brief && (request.expects_in_sync() || cx.is_in_sync());
+    out.within(for_request, |out| describe(out, view, &request, peer, is_brief, rng, terms));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
     let has_more = !missing.is_empty() || until.is_some() || cx.may_lack_more;
@@ -126,7 +127,7 @@ pub(super) fn write(
         cx.progress = progress.map(|progress| progress.truncated_at(omitted.truncated));
     }
     out.append(&description);
-    if kind == Kind::Syn || !request.is_empty() {
+    if !is_brief && (kind == Kind::Syn || !request.is_empty()) {
         extensions.padded_len = terms.padded_len(request.expects_in_sync());
     }
     extensions.put(&mut out);

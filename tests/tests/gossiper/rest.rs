@@ -181,6 +181,20 @@ fn come_to_rest_with_few_links(seed: u64) {
     net.until(2 * VERDICT_MS, |it| it.host.others_alive() + 1 == count).expect("a return");
 }
 
+/// They hear of each other only through their server, and brief rounds have no signs of life.
+#[test]
+fn idle_devices_do_not_evict_each_other() {
+    let mut net = fleet(1, 1, 2, 0);
+    net.run(120_000);
+    let generations =
+        |net: &Cluster| Vec::from_iter(net.processes.iter().map(|it| it.host.view().generation()));
+    let first = generations(&net);
+    net.run(3 * 3_600_000);
+    assert_eq!(generations(&net), first);
+    let device = net.processes[1].host.participant(&name(2)).expect("a member");
+    assert!(device.last_heard() < Some(Duration::from_secs(700)), "{:?}", device.last_heard());
+}
+
 #[test]
 fn devices_that_write_all_the_time_stop_calling_each_other() {
     let net = &mut fleet(1, 1, 10, 0);

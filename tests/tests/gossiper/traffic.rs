@@ -11,7 +11,7 @@ use super::{cluster, cluster_with, fill, has_failed, join, seeds, set, stay_aliv
 fn a_write_spreads_in_a_few_hops_and_an_idle_member_sends_little() {
     let mut net = cluster(1, 32);
     net.run(40_000);
-    assert!(net.run(10_000) <= 4_000);
+    assert!(net.run(10_000) <= 2_000);
     net.loss = Box::new(|_, _| 0.1);
     let mut times_ms = Vec::from_iter((0..5).map(|at| {
         set(&mut net, at, "news", b"1");
@@ -19,6 +19,36 @@ fn a_write_spreads_in_a_few_hops_and_an_idle_member_sends_little() {
     }));
     times_ms.sort_unstable();
     assert!(times_ms[2] <= 50, "{times_ms:?}");
+}
+
+#[test]
+fn a_brief_round_repairs_a_lost_push_within_an_interval() {
+    seeds(3, |seed| {
+        let mut net = cluster(seed, 2);
+        net.run(60_000);
+        net.loss = Box::new(|_, _| 1.0);
+        set(&mut net, 0, "news", &[7; 200]);
+        net.loss = Box::new(|_, _| 0.0);
+        net.until(1_050, |it| it.get(0, "news").is_some()).expect("the write");
+    });
+}
+
+#[test]
+fn busy_shared_keys_cost_under_three_times_their_size() {
+    let mut net = cluster(1, 6);
+    fill(&mut net, 0, 0..20_000);
+    net.run(30_000);
+    let mut rng = fastrand::Rng::with_seed(1);
+    net.sent.fill(0);
+    for step in 0..2_000 {
+        let key = name(rng.usize(..20_000));
+        net.processes[step % 6].host.set_shared(&key, &[7; 40], None).expect("a write");
+        net.pump(step % 6);
+        net.run(2 + step as u64 % 2);
+    }
+    // Each of five members gets each update, which has about 80 bytes.
+    let bytes: u64 = net.sent.iter().sum();
+    assert!(bytes < 3 * 5 * 2_000 * 80, "{bytes}");
 }
 
 #[test]
