@@ -98,9 +98,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             let confirmed = write::delete(&join_to_write(only(key))?, key, quorum)?;
             write::report(out, &format!("Deleted {}", quoted(key)), confirmed)
         }
-        Command::Import(args) => {
-            bulk::import(out, || Visit::join(settings()?, timeout, NodeBuilder::courier), &args)
-        }
+        Command::Import(args) => bulk::import(out, join_to_write, &args),
         Command::Watch(args) => {
             watch::run(out, || Visit::join(settings()?, timeout, NodeBuilder::visitor), &args)
         }
@@ -118,8 +116,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             messages::print_all(out, &visit, bytes(&prefix).unwrap_or_default())
         }
         Command::Total { key, prefix } => {
-            // A scope could miss the packs, which hold the shares of several prefixes.
-            let visit = Visit::join(settings()?, timeout, NodeBuilder::visitor)?;
+            let visit = join(Scope::Totals)?;
             let print = if prefix { totals::list } else { totals::get };
             print(out, &visit, key.as_encoded_bytes())
         }
@@ -127,7 +124,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             if prefix && key.is_empty() {
                 return Err(Failure::usage("the prefix is empty, and would clear all totals"));
             }
-            let visit = Visit::join(settings()?, timeout, NodeBuilder::courier)?;
+            let visit = join_to_write(Scope::Totals)?;
             let reach = if prefix { totals::Reach::Prefix } else { totals::Reach::Key };
             totals::clear(out, &visit, key.as_encoded_bytes(), reach, dry_run, quorum)
         }

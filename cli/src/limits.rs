@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use plasmid::Limits;
+use plasmid::core::internal::SharedUsage;
 
 use crate::entries::Entry;
 use crate::failure::Result;
@@ -33,8 +34,8 @@ pub(crate) struct Bounds {
     shared_keys: Bound,
     ttl_keys: Bound,
     state_bytes: Bound,
-    /// The number of permanent keys, including those that the visitor has not fetched.
-    reported_keys: u64,
+    /// The room that all keys take, including those that the visitor has not fetched.
+    reported: SharedUsage,
 }
 
 impl Bounds {
@@ -51,7 +52,7 @@ impl Bounds {
             Bound { max, rule: format!("the limit {name} is {max} {place}") }
         };
         Ok(Bounds {
-            reported_keys: visit.host().read(|host| host.reported_keys())?.unwrap_or(0),
+            reported: visit.host().read(|host| host.reported_usage())?,
             key_bytes: bound("key_bytes", |limits| limits.key_bytes),
             value_bytes: bound("value_bytes", |limits| limits.value_bytes),
             shared_keys: bound("shared_keys", |limits| limits.shared_keys),
@@ -67,22 +68,12 @@ impl Bounds {
         entries: &[Entry],
     ) -> Option<(usize, String)> {
         let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
-        let mut permanent = 0;
-        let mut was_permanent = 0;
-        let mut expiring = 0;
-        let mut bytes = 0;
-        let now_ms = now_ms();
-        for write in view.shared_writes() {
-            expiring += u64::from(write.end_ms > Some(now_ms) && !written.contains(write.key));
-            let Some(value) = write.value else { continue };
-            was_permanent += u64::from(write.end_ms.is_none());
-            if !written.contains(write.key) {
-                permanent += u64::from(write.end_ms.is_none());
-                bytes += (write.key.len() + value.len()) as u64;
-            }
-        }
-        permanent += self.reported_keys.saturating_sub(was_permanent);
-        let was_permanent = self.reported_keys.max(was_permanent);
+        let all = usage(view, |_| true).join(self.reported);
+        let replaced = usage(view, |key| written.contains(key));
+        let was_permanent = all.permanent_keys;
+        let mut permanent = all.permanent_keys - replaced.permanent_keys;
+        let mut expiring = all.ttl_keys - replaced.ttl_keys;
+        let mut bytes = all.bytes - replaced.bytes;
         entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl })| {
             permanent += u64::from(ttl.is_none());
             expiring += u64::from(ttl.is_some());
@@ -103,4 +94,18 @@ impl Bounds {
             Some((at, cause))
         })
     }
+}
+
+/// The room that the wanted keys of `view` take.
+fn usage(view: &plasmid::View, is_wanted: impl Fn(&[u8]) -> bool) -> SharedUsage {
+    let mut usage = SharedUsage::default();
+    let now_ms = now_ms();
+    for write in view.shared_writes().filter(|write| is_wanted(write.key)) {
+        usage.ttl_keys += u64::from(write.end_ms > Some(now_ms));
+        if let Some(value) = write.value {
+            usage.permanent_keys += u64::from(write.end_ms.is_none());
+            usage.bytes += (write.key.len() + value.len()) as u64;
+        }
+    }
+    usage
 }

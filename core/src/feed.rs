@@ -45,6 +45,12 @@ impl Feed {
         Feed { instance_id, read_ahead: ReadAhead::default() }
     }
 
+    /// Returns the cursor after all changes so far.
+    pub(crate) fn end(&self, state: &mut State) -> Vec<u8> {
+        let end = state.journal.issue();
+        FeedCursor::new(self.instance_id, PassStart::Position(end), end).encode()
+    }
+
     /// Returns the page after `cursor`. The expiries of shared keys are compared with `shared_ms`.
     pub(crate) fn read<'a>(
         &'a mut self,

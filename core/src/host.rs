@@ -34,6 +34,7 @@ use crate::round::Reconciler;
 use crate::totals::Totals;
 use crate::warnings::checks::Checks;
 use crate::warnings::queue::WarningQueue;
+use crate::wire::time::SharedUsage;
 
 /// One participant's state, and copies of the state of all others.
 ///
@@ -42,7 +43,7 @@ use crate::warnings::queue::WarningQueue;
 pub struct Host {
     pub(crate) data: Data,
     pub(crate) identity: Identity,
-    silence: Silence,
+    pub(crate) silence: Silence,
     pub(crate) reconciler: Reconciler,
     pub(crate) feed: Feed,
     pub(crate) messages: Messages,
@@ -57,9 +58,9 @@ pub struct Host {
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,
-    /// The highest count of shared keys without a TTL that a peer has reported. Peers report it
-    /// only to a host that fetches some keys without joining the cluster.
-    pub(crate) reported_keys: Option<u64>,
+    /// The most room that the shared keys of any peer take. Peers report it only to a host that
+    /// fetches some keys without joining the cluster.
+    pub(crate) reported_usage: SharedUsage,
 }
 
 impl fmt::Debug for Host {

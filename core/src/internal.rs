@@ -23,6 +23,7 @@ use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
 use crate::messages::envelope::ShutdownStage;
+use crate::messages::queues::ReaderId;
 use crate::persist::StoredCopies;
 use crate::round::Excess;
 use crate::round::flow::Flow;
@@ -63,6 +64,7 @@ pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::push::Weight;
 pub use crate::wire::receipt::{Objection, Question, Receipt};
 pub use crate::wire::scope::Scope;
+pub use crate::wire::time::SharedUsage;
 
 #[doc(hidden)]
 impl Host {
@@ -360,6 +362,20 @@ impl Host {
         self.checks.run(parts, &mut self.warnings);
     }
 
+    // Readers.
+
+    /// Returns the cursor after all changes so far.
+    pub fn skip_changes(&mut self) -> Vec<u8> {
+        self.report_expired();
+        self.data.expire_between_ticks();
+        self.feed.end(&mut self.data.state)
+    }
+
+    /// Returns the readers of messages whose queues have grown since the last call.
+    pub fn take_filled_queues(&mut self) -> impl Iterator<Item = ReaderId> + use<> {
+        self.messages.take_filled()
+    }
+
     // Visitors.
 
     /// The start of the id of every visitor.
@@ -376,9 +392,14 @@ impl Host {
         self.data.state.view.own_scope = visitors::has_prefix(self.id()).then_some(scope);
     }
 
-    /// The cluster's number of shared keys without a TTL. Peers report it only after `set_scope`.
-    pub const fn reported_keys(&self) -> Option<u64> {
-        self.reported_keys
+    /// Whether the host asks only for some keys.
+    pub const fn has_scope(&self) -> bool {
+        !self.data.state.view.has_whole_copies()
+    }
+
+    /// The room that the cluster's shared keys take. Peers report it only after `set_scope`.
+    pub const fn reported_usage(&self) -> SharedUsage {
+        self.reported_usage
     }
 
     /// Like [`evict`](Host::evict), but without a change of the host's own map. So only rounds

@@ -108,6 +108,10 @@ impl Messages {
         self.inbox.queues.close(reader);
     }
 
+    pub(crate) fn take_filled(&mut self) -> impl Iterator<Item = ReaderId> + use<> {
+        self.inbox.queues.take_filled().into_iter()
+    }
+
     pub(crate) fn take(&mut self, reader: ReaderId, limit: usize) -> Vec<Delivery> {
         self.inbox.queues.take(reader, limit)
     }

@@ -53,6 +53,7 @@ use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerObjection, LedgerPage, Outline, Span};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{ShortId, shared_short_id};
+use crate::wire::time::SharedUsage;
 
 /// The parts of the shared map that snapshots lack. [`SharedView`] has the keys themselves.
 #[derive(Debug)]
@@ -81,6 +82,20 @@ impl SharedMap {
 
     pub(crate) const fn remembered(&self) -> &Remembered {
         self.index.remembered()
+    }
+
+    /// The number of keys that have a value.
+    pub(crate) fn len(&self, map: SharedRef<'_>) -> usize {
+        self.index.len(map)
+    }
+
+    /// How much the keys count towards their limits.
+    pub(crate) fn usage(&self, map: SharedRef<'_>) -> SharedUsage {
+        SharedUsage {
+            permanent_keys: self.remembered().permanent,
+            ttl_keys: self.remembered().running_at(map.now_ms()),
+            bytes: self.index.value_bytes() as u64,
+        }
     }
 
     pub(crate) const fn counts(&self) -> &KeyCounts {

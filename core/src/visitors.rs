@@ -11,7 +11,7 @@ use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::scope::Scope;
-use crate::wire::time::Time;
+use crate::wire::time::{SharedUsage, Time};
 
 /// The start of the id of every visitor.
 pub(crate) const PREFIX: &[u8] = b"plasmid-visitor:";
@@ -26,9 +26,10 @@ pub(crate) fn is_visitor(view: &View, id: &[u8]) -> bool {
 }
 
 /// Whether this host is a visitor. One that outlives its cluster must not bring the old state into
-/// the next one, so it sends only what it has written itself.
+/// the next one, so it sends only what it has written itself. So does any host with a scope, even
+/// if it has a map for the sake of a message.
 pub(crate) fn is_visiting(view: &View) -> bool {
-    view.own().max_version == 0 && has_prefix(view.id())
+    view.own().max_version == 0 && has_prefix(view.id()) || !view.has_whole_copies()
 }
 
 /// Returns the keys to which the sender of a message limits its request.
@@ -40,12 +41,12 @@ pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
 }
 
 /// Returns this host's time for its first answer in a round on a stream, if `sender` is a visitor.
-pub(crate) fn time(view: &View, sender: &[u8], permanent_keys: u64) -> Option<Time> {
+pub(crate) fn time(view: &View, sender: &[u8], usage: SharedUsage) -> Option<Time> {
     if !has_prefix(sender) {
         return None;
     }
     let wall_ms = view.env.current_clock()?.wall_ms;
-    Some(Time { wall_ms, permanent_keys: view.peer_scope.is_some().then_some(permanent_keys) })
+    Some(Time { wall_ms, usage: view.peer_scope.is_some().then_some(usage) })
 }
 
 /// Evicts another participant without a change of the host's own map.

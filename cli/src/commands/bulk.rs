@@ -8,6 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use plasmid::core::Host;
+use plasmid::core::internal::Scope;
 
 use crate::args::{Import, Quorum};
 use crate::commands::write::{nothing_to_delete, report};
@@ -82,7 +83,11 @@ impl Edit<'_> {
 }
 
 /// Checks the whole file before it changes anything. `join` starts a visitor.
-pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Import) -> Result {
+pub(crate) fn import(
+    out: &mut Output,
+    join: impl Fn(Scope) -> Result<Visit>,
+    args: &Import,
+) -> Result {
     let file = &args.file;
     let max = MAX_BYTES >> 20;
     let too_large =
@@ -92,14 +97,15 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     for (line, warning) in &document.warnings {
         tell(&format!("warning: {}, line {line}: {warning}", input::name(file)));
     }
-    let visit = start(join)?;
     let new = &document.entries;
+    let pruned = pruned_prefix(args, new)?;
+    let visit = start(|| join(scope_of(new, pruned)))?;
     let bounds = Bounds::of(&visit)?;
     let excess = visit.host().read(|host| bounds.first_excess(host.view(), new))?;
     if let Some((at, cause)) = excess {
         return Err(invalid(file, (document.lines[at], cause)));
     }
-    let mut gone = pruned_prefix(args, new)?.map_or(Ok(BTreeSet::new()), |it| keys(&visit, it))?;
+    let mut gone = pruned.map_or(Ok(BTreeSet::new()), |it| keys(&visit, it))?;
     new.iter().for_each(|entry| _ = gone.remove(&entry.key));
     let edits = visit.host().read(|host| edits_of(host, new))?;
     let mut edits = edits.map_err(|(at, cause)| invalid(file, (document.lines[at], cause)))?;
@@ -113,6 +119,15 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
         if args.prune.is_some() { format!(" and deleted {}", gone.len()) } else { String::new() };
     let summary = format!("Set {}{pruned}", count(sets, "key"));
     report(out, &summary, apply(&visit, &edits, args.quorum)?)
+}
+
+/// The keys that an import needs. Totals are merged into other keys, so they need all.
+fn scope_of(entries: &[Entry], pruned: Option<&[u8]>) -> Scope {
+    let keys = entries.iter().map(|entry| &*entry.key);
+    if keys.clone().any(|key| Scope::Totals.has(key)) {
+        return Scope::Prefix([].into());
+    }
+    Scope::covering(keys.chain(pruned))
 }
 
 /// Returns the edits that import `entries`, or the index of one that cannot be set, and the cause.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use plasmid::core::internal::Scope;
 use plasmid::{Message, MessageKind, NodeBuilder, Settings};
 
 use crate::args::Outgoing;
@@ -16,10 +17,9 @@ use crate::visit::Visit;
 /// The bytes that a message takes beside its topic and its value.
 const OVERHEAD: usize = 192;
 
-/// Joins as a member without a port or a file. A visitor has no log, and so cannot send.
-pub(crate) fn join(mut settings: Settings, timeout: Duration) -> Result<Visit> {
-    ["id", "advertise", "path", "relaxed", "data_dir"].iter().for_each(|it| settings.unset(it));
-    Visit::join(settings, timeout, |node: NodeBuilder| node.listen(""))
+/// Joins as a member that needs no keys. A visitor has no log, and so cannot send.
+pub(crate) fn join(settings: Settings, timeout: Duration) -> Result<Visit> {
+    Visit::join(settings, timeout, |node: NodeBuilder| node.scope(Scope::Key([].into())))
 }
 
 /// Sends a message to one member or to all, and leaves. Returns the number of members that have it.

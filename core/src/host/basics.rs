@@ -58,7 +58,7 @@ impl Host {
             has_stopped: false,
             refused: RefusedMessages::default(),
             learned: 0,
-            reported_keys: None,
+            reported_usage: Default::default(),
             data: Data::new(state),
         })
     }

@@ -45,7 +45,7 @@ impl Host {
     }
 
     /// Adds the ends of other participants' values to the feed. They are not gossiped.
-    pub(super) fn report_expired(&mut self) {
+    pub(crate) fn report_expired(&mut self) {
         let before = self.change_count();
         self.data.state.copies_mut().report_expired();
         self.learned += self.change_count() - before;

@@ -81,7 +81,9 @@ impl Host {
         Applied {
             cx,
             source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
-            permanent_keys: state.shared_map.remembered().permanent,
+            usage: visitors::has_prefix(message.sender.id)
+                .then(|| state.shared_map.usage(state.shared()))
+                .unwrap_or_default(),
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, cx.seed),
             deadlines: Extensions::deadlines(message).unwrap_or_default(),
@@ -159,8 +161,9 @@ impl Host {
         state.shared_mut().learn(sinks, message, answer.has_all_shared);
         self.unheard.clear();
         self.messages.close(&mut state.view, message, answer.cx.seed);
-        let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
-        self.reported_keys = self.reported_keys.max(reported_keys);
+        if let Some(usage) = Extensions::time(message).and_then(|time| time.usage) {
+            self.reported_usage = self.reported_usage.join(usage);
+        }
         standing
     }
 }
@@ -308,7 +311,7 @@ pub(super) fn extend_answer<'a>(
         if is_syn {
             out.features = terms.stream.offer.agree(answer.features);
             out.features.weight = answer.cx.weight;
-            out.time = visitors::time(view, message.sender.id, applied.permanent_keys);
+            out.time = visitors::time(view, message.sender.id, applied.usage);
         }
     }
     if terms.policy.controls_flow

@@ -51,6 +51,11 @@ impl Host {
         result
     }
 
+    /// The number of shared keys that have a value.
+    pub fn shared_len(&self) -> usize {
+        self.data.state.shared_map.len(self.data.state.shared())
+    }
+
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
     /// at this host.
     ///

@@ -14,6 +14,7 @@ use crate::wire::ledger::LedgerObjection;
 use crate::wire::push::Features;
 use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
+use crate::wire::time::SharedUsage;
 
 /// The plan for a Syn, the first message of a round. [`Host::begin`](crate::Host::begin) creates
 /// it, and [`View::syn`](crate::View::syn) builds the message from it.
@@ -31,8 +32,8 @@ pub struct Applied {
     pub(crate) cx: Context,
     /// Where the changes came from. Set only if the host forwards them to other peers.
     pub(crate) source: Option<Source>,
-    /// The number of shared keys with a value and no TTL.
-    pub(crate) permanent_keys: u64,
+    /// The room that the shared keys take, if the sender is a visitor.
+    pub(crate) usage: SharedUsage,
     /// The write rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
     pub(crate) facts: Facts,

@@ -65,6 +65,8 @@ impl ReaderQueue {
 pub(super) struct Queues {
     all: BTreeMap<ReaderId, ReaderQueue>,
     opened: u64,
+    /// The queues that have grown since [`take_filled`](Queues::take_filled), and are not empty.
+    filled: BTreeSet<ReaderId>,
 }
 
 impl Queues {
@@ -77,6 +79,7 @@ impl Queues {
 
     pub(super) fn close(&mut self, reader: ReaderId) {
         self.all.remove(&reader);
+        self.filled.remove(&reader);
     }
 
     pub(super) fn add(
@@ -87,22 +90,31 @@ impl Queues {
     ) {
         let Content { topic, value, .. } = content;
         let mut message = None;
-        for queue in self.all.values_mut() {
+        for (reader, queue) in &mut self.all {
             let new = || Delivery::new(MessageKind::Message, sender, topic, value);
             match judge(&queue.start) {
                 Timeliness::New if topic.starts_with(&queue.prefix) => {
                     queue.push(message.get_or_insert_with(new).clone())
                 }
                 Timeliness::Unknown => queue.push_gap(sender),
-                Timeliness::New | Timeliness::Old => {}
+                Timeliness::New | Timeliness::Old => continue,
             }
+            self.filled.insert(*reader);
         }
     }
 
     /// Adds a gap whatever a reader's prefix is, because the missing messages' topics are unknown.
     pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&ReaderStart) -> Timeliness) {
-        let queues = self.all.values_mut().filter(|queue| judge(&queue.start) != Timeliness::Old);
-        queues.for_each(|queue| queue.push_gap(sender));
+        for (reader, queue) in &mut self.all {
+            if judge(&queue.start) != Timeliness::Old {
+                queue.push_gap(sender);
+                self.filled.insert(*reader);
+            }
+        }
+    }
+
+    pub(super) fn take_filled(&mut self) -> BTreeSet<ReaderId> {
+        core::mem::take(&mut self.filled)
     }
 
     pub(super) fn on_clock_set(&mut self) {
@@ -114,6 +126,7 @@ impl Queues {
         let page = core::iter::from_fn(|| queue.next()).take(limit).collect();
         if queue.messages.is_empty() {
             queue.messages.shrink_to(SPARE_CAPACITY);
+            self.filled.remove(&reader);
         }
         page
     }

@@ -319,7 +319,7 @@ impl HostSample {
     /// Reads the numbers of a host.
     pub fn of(host: &Host) -> Self {
         let mut sample = HostSample {
-            shared_keys: host.view().shared_len() as u64,
+            shared_keys: host.shared_len() as u64,
             totals: host.room_of_totals().map(|room| (room.used, room.max)),
             memory: host.memory(),
             refused: host.refused_messages(),
@@ -327,7 +327,8 @@ impl HostSample {
             shared_refusals: host.shared_refusals(),
             ..HostSample::default()
         };
-        for member in host.view().participants().iter().filter(|it| it.status() == Status::Present)
+        for member in
+            host.view().unsorted_participants().filter(|it| it.status() == Status::Present)
         {
             sample.members[member.member_state() as usize] += 1;
             sample.incomplete += u64::from(!member.is_complete());

@@ -19,7 +19,7 @@ use crate::wire::scope::Scope;
 pub(crate) struct Grant {
     /// If set, the peer gets only these keys. The answer needs a [narrowed](View::narrowed) view.
     pub(crate) scope: Option<Scope>,
-    /// Whether the peer gets only evictions, and the shared writes of this host.
+    /// Whether the peer gets only evictions, and the writes of this host.
     pub(crate) only_own_writes: bool,
     /// Whether shared keys go first if not all updates fit.
     pub(crate) shared_first: bool,
@@ -29,10 +29,11 @@ pub(crate) struct Grant {
 
 impl Grant {
     /// Whether the peer may get any of these updates.
-    pub(super) fn allows(&self, view: &View, Missing { copy, payload, .. }: &Missing<'_>) -> bool {
+    pub(super) fn allows(&self, view: &View, missing: &Missing<'_>) -> bool {
         let is_own = || {
-            *payload == Payload::HeaderOnly(EVICTED)
-                || copy.write().is_some_and(|write| write.writer == view.id())
+            missing.payload == Payload::HeaderOnly(EVICTED)
+                || missing.short == view.own_short()
+                || missing.copy.write().is_some_and(|write| write.writer == view.id())
         };
         !self.only_own_writes || is_own()
     }
@@ -79,7 +80,7 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
     let first = missing.updates.first()?.version;
     match scope {
         Scope::Prefix(prefix) if prefix.is_empty() => None,
-        Scope::Prefix(_) => {
+        Scope::Prefix(_) | Scope::Prefixes(_) | Scope::Totals => {
             let is_needed = |entry: &Entry<'_>| {
                 matches!(entry.body, Body::Card(_)) || entry.ops().any(|op| scope.has(op.key))
             };

@@ -36,6 +36,27 @@ struct Footprint {
     cost: Cost,
     gossiped_version: u64,
     retention: Option<Retention>,
+    values: Values,
+}
+
+/// The values that readers see, unless a clock hides them.
+#[derive(Clone, Copy, Debug, Default)]
+struct Values {
+    count: usize,
+    /// The size of the values and their keys.
+    bytes: usize,
+}
+
+impl Values {
+    #[inline]
+    fn of(key: &SharedKey<'_>, write: Option<&SharedValue<'_>>) -> Self {
+        match write.and_then(|write| write.value) {
+            Some(value) if !key.is_hidden && !key.is_set_aside() => {
+                Values { count: 1, bytes: key.key.len() + value.len() }
+            }
+            _ => Values::default(),
+        }
+    }
 }
 
 impl Footprint {
@@ -47,7 +68,9 @@ impl Footprint {
     #[inline]
     fn with(key: &SharedKey<'_>, write: Option<&SharedValue<'_>>) -> Self {
         let retention = write.map(|write| Retention::new(key.version, write, key.withheld));
-        Footprint { cost: key.cost(write), gossiped_version: key.gossiped_version(), retention }
+        let gossiped_version = key.gossiped_version();
+        let values = Values::of(key, write);
+        Footprint { cost: key.cost(write), gossiped_version, retention, values }
     }
 }
 
@@ -76,6 +99,7 @@ pub(crate) struct KeyCounts {
 #[derive(Debug, Default)]
 pub(crate) struct KeyIndex {
     remembered: Remembered,
+    values: Values,
     stubs: Stubs,
     pub(super) own_span: OwnSpan,
     /// The time up to which the journal contains the expiries.
@@ -93,6 +117,23 @@ impl KeyIndex {
 
     pub(super) const fn remembered(&self) -> &Remembered {
         &self.remembered
+    }
+
+    /// The number of keys that have a value. It looks only at those that a clock can hide: the
+    /// expired ones that no tick has freed yet, and those that are dated ahead.
+    pub(super) fn len(&self, map: SharedRef<'_>) -> usize {
+        let now_ms = map.now_ms();
+        let expired = self.remembered.expiring_between(0, now_ms).map(|key| key.short);
+        let expired = expired.filter_map(|short| map.view.get(short));
+        let ahead = self.remembered.ahead().filter_map(|short| map.view.get(short));
+        let doubtful = expired.filter(|key| key.withheld != Some(Withheld::Ahead)).chain(ahead);
+        let hidden = doubtful.filter(|key| map.value_at(key, || now_ms).is_none());
+        self.values.count - hidden.map(|key| Footprint::of(&key).values.count).sum::<usize>()
+    }
+
+    /// The size of all values and their keys.
+    pub(super) const fn value_bytes(&self) -> usize {
+        self.values.bytes
     }
 
     /// Whether a value has expired, even if the host's clock has wrongly jumped ahead.
@@ -281,7 +322,10 @@ impl<'a> Keys<'a> {
         {
             let short = shared_short_id(self.env().cluster, key);
             let withheld = held.withheld;
+            let before = Footprint::of(&held);
+            let after = Footprint::of(&SharedKey { is_hidden, ..held });
             self.view.keys.mark(short, |key| key.is_hidden = is_hidden);
+            self.account(short, before, after);
             self.mark(short, withheld, true);
         }
     }
@@ -372,6 +416,9 @@ impl<'a> Keys<'a> {
     fn account(&mut self, short: ShortId, before: Footprint, after: Footprint) {
         self.ground.usage.cost -= before.cost;
         self.ground.usage.cost += after.cost;
+        let values = &mut self.index.values;
+        values.count = values.count + after.values.count - before.values.count;
+        values.bytes = values.bytes + after.values.bytes - before.values.bytes;
         self.index.remembered.change(short, before.retention, after.retention);
         self.view.keys.tidy(self.ground.env.cluster);
         self.ground.update_sketch(short, (0, before.gossiped_version), (0, after.gossiped_version));

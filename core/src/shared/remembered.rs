@@ -238,14 +238,15 @@ impl Remembered {
         retention.is_permanent() || is_recent() || retention.end_ms > self.horizon_ms()
     }
 
-    /// Counts the keys whose TTL has not ended at `now_ms`, deleted or not.
-    pub(crate) fn count_running(&mut self, now_ms: u64) -> u64 {
+    /// The number of keys whose TTL has not ended at `now_ms`, deleted or not.
+    pub(crate) fn running_at(&self, now_ms: u64) -> u64 {
         let passed = self.gossiped_between(self.counted_ms, now_ms).count() as u64;
-        if now_ms > self.counted_ms {
-            self.running -= passed;
-        } else {
-            self.running += passed;
-        }
+        if now_ms > self.counted_ms { self.running - passed } else { self.running + passed }
+    }
+
+    /// Like [`running_at`](Remembered::running_at). The next count continues from here.
+    pub(crate) fn count_running(&mut self, now_ms: u64) -> u64 {
+        self.running = self.running_at(now_ms);
         self.counted_ms = now_ms;
         self.running
     }
@@ -279,6 +280,10 @@ impl Remembered {
     /// The number of keys that are [`Withheld::Ahead`].
     pub(crate) fn ahead_len(&self) -> usize {
         self.ahead.len()
+    }
+
+    pub(super) fn ahead(&self) -> impl Iterator<Item = ShortId> {
+        self.ahead.iter().map(|(_, short)| *short)
     }
 
     /// The number of keys that are [`Withheld::Dead`], and the newest of them.

@@ -91,16 +91,28 @@ impl View {
     /// Returns the newest value of one key from every participant that has this key, as (id, value)
     /// and sorted by id.
     pub fn get_from_all(&self, key: &[u8]) -> Vec<(&[u8], &[u8])> {
-        let all = self.participants().into_iter();
-        all.filter_map(|participant| Some((participant.id(), participant.get(key)?))).collect()
+        self.get_from_some(key, |_| true)
     }
 
     /// Like [`get_from_all`](View::get_from_all), but only for the participants whose
     /// [state](Participant::member_state) is alive.
     pub fn get_from_alive(&self, key: &[u8]) -> Vec<(&[u8], &[u8])> {
-        let all = self.participants().into_iter();
-        let alive = all.filter(|participant| participant.member_state() == MemberState::Alive);
-        alive.filter_map(|participant| Some((participant.id(), participant.get(key)?))).collect()
+        self.get_from_some(key, |state| state == MemberState::Alive)
+    }
+
+    fn get_from_some(
+        &self,
+        key: &[u8],
+        is_wanted: impl Fn(MemberState) -> bool,
+    ) -> Vec<(&[u8], &[u8])> {
+        let wanted = self.unsorted_participants().filter(|it| is_wanted(it.member_state()));
+        let mut all = Vec::from_iter(wanted.filter_map(|it| Some((it.id(), it.get(key)?))));
+        all.sort_unstable_by_key(|(id, _)| *id);
+        all
+    }
+
+    pub(crate) fn unsorted_participants(&self) -> impl Iterator<Item = Participant<'_>> {
+        self.copies.all().map(|(_, copy)| self.copies.participant(&self.env, copy))
     }
 
     /// Returns the participant with the given id, which can be the host's own. `None` if the host
@@ -114,8 +126,7 @@ impl View {
     ///
     /// Other hosts do not know a participant that has not written anything yet.
     pub fn participants(&self) -> Vec<Participant<'_>> {
-        let mut all: Vec<Participant<'_>> =
-            self.copies.all().map(|(_, copy)| self.copies.participant(&self.env, copy)).collect();
+        let mut all = Vec::from_iter(self.unsorted_participants());
         all.sort_by(|a, b| a.id().cmp(b.id()));
         all
     }
@@ -141,20 +152,25 @@ impl View {
 
     /// All shared keys that have a value, sorted by key.
     pub fn shared_entries(&self) -> Vec<Update<'_>> {
-        let now = self.shared().now_ms();
-        let all = self.shared().keys().filter_map(|(_, copy)| {
-            let value = Some(self.shared().value_at(&copy, || now)?);
-            Some(Update { version: copy.version, key: copy.key, value })
-        });
-        let mut all: Vec<Update<'_>> = all.collect();
+        let mut all = Vec::from_iter(self.shared_below(b""));
         all.sort_unstable_by_key(|entry| entry.key);
         all
     }
 
-    /// The number of shared keys that have a value.
-    pub fn shared_len(&self) -> usize {
+    /// The shared keys with a prefix that have a value, in no useful order.
+    pub fn shared_below<'a>(&'a self, prefix: &[u8]) -> impl Iterator<Item = Update<'a>> {
         let now = self.shared().now_ms();
-        self.shared().keys().filter_map(|(_, copy)| self.shared().value_at(&copy, || now)).count()
+        let keys = self.shared().keys().filter(move |(_, copy)| copy.key.starts_with(prefix));
+        keys.filter_map(move |(_, copy)| {
+            let value = Some(self.shared().value_at(&copy, || now)?);
+            Some(Update { version: copy.version, key: copy.key, value })
+        })
+    }
+
+    /// The number of shared keys that have a value. This visits all keys, which
+    /// [`Host::shared_len`](crate::Host::shared_len) does not.
+    pub fn shared_len(&self) -> usize {
+        self.shared_below(b"").count()
     }
 
     #[inline]

@@ -437,7 +437,7 @@ impl Pusher {
             && !extensions.deadlines.is_empty()
             && let Some(clock) = view.env.current_clock()
         {
-            extensions.time = Some(Time { wall_ms: clock.wall_ms, permanent_keys: None });
+            extensions.time = Some(Time { wall_ms: clock.wall_ms, usage: None });
         }
         if let Some(question) = &question {
             extensions.question = view.cell().map(|cell| (question, cell));

@@ -6,21 +6,15 @@ use alloc::vec::Vec;
 
 use crate::totals::record::{Clear, Fact, Name, Reach};
 use crate::totals::share::{Adds, Base, Share, Window};
-
-/// The length of the end of a key: `#` and a number.
-pub(super) const SUFFIX_LEN: usize = 17;
+pub(super) use crate::wire::scope::{
+    TOTALS_SUFFIX_LEN as SUFFIX_LEN, has_totals_suffix as has_suffix,
+};
 
 /// An upper bound for the bytes of a pack with one record, beside three for each byte of its name.
 const PACK_OVERHEAD: usize = 248;
 
 pub(super) const PACK: &[u8] = b"\"totals ";
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
-
-/// A quick test that the key of every pack passes.
-#[inline(always)]
-pub(super) fn has_suffix(key: &[u8]) -> bool {
-    key.len().checked_sub(SUFFIX_LEN).is_some_and(|at| key[at] == b'#')
-}
 
 pub(super) fn key(start: &[u8], number: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(start.len() + SUFFIX_LEN);

@@ -130,8 +130,7 @@ impl Shared<'_> {
     ///
     /// Same as [`Host::get`].
     pub fn len(&self) -> Result<usize, Error> {
-        // This counts inside the lock. With very many keys, it holds up writers for milliseconds.
-        self.host.read(|host| host.view().shared_len())
+        self.host.read(plasmid_core::Host::shared_len)
     }
 
     /// Whether no key has a value.

@@ -162,7 +162,7 @@ impl NodeBuilder {
     }
 
     /// Makes a [visitor](NodeBuilder::visitor) ask only for the keys in `scope`. It must write no
-    /// others.
+    /// others. A member with a scope is like a visitor, but can send messages.
     #[doc(hidden)]
     pub fn scope(self, scope: Scope) -> Self {
         NodeBuilder { scope: Some(scope), ..self }
@@ -248,7 +248,7 @@ impl NodeBuilder {
             shared_memory: !values.avoids_shared_memory,
         };
         check_failure_timeout(options.failure_timeout)?;
-        if self.purpose == Purpose::Member {
+        if self.purpose == Purpose::Member && self.scope.is_none() {
             return Ok(options);
         }
         let NodeOptions { seeds, zone, gateway, mut config, .. } = options;

@@ -716,12 +716,14 @@ impl Engine {
             self.search.on_scanned(cx);
             self.host.wake_waiters();
         }
+        // No node may take its state from one that has only some keys.
+        let has_scope = self.host.read(plasmid_core::Host::has_scope)?;
         let card = Card {
             is_impaired: self.health.local().is_impaired(now),
             mapped: Some(self.siblings.mapped()),
             is_of_node: true,
             liveness: self.liveness.lines(cx.roster),
-            phase: cx.phase,
+            phase: if has_scope { Phase::Starting } else { cx.phase },
             is_fetching: self.search.is_fetching(cx.links),
             ..self.addresses.card()
         };

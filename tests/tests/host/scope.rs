@@ -44,14 +44,15 @@ fn member() -> Host {
 #[test]
 fn a_visitor_gets_the_cards_and_its_keys_and_nothing_else() {
     let key = |key: &[u8]| Scope::Key(key.into());
-    for (scope, count) in
-        [(key(b"1/1"), 1), (key(b""), 0), (prefix("1/"), 1000), (prefix(""), 3000)]
-    {
+    let some = Scope::covering([&b"2/"[..], b"1/2998", b"2/2"]);
+    let single = [(key(b"1/1"), 1), (key(b""), 0), (prefix("1/"), 1000), (prefix(""), 3000)];
+    for (scope, count) in single.into_iter().chain([(some, 1001), (Scope::Totals, 0)]) {
         let (mut member, mut visitor) = (member(), visitor(scope));
         assert!(round(&mut visitor, &mut member) < 200 + count * 1400);
         let copy = visitor.participant(b"m").expect("a copy");
         assert_eq!((copy.entries().len(), visitor.view().shared_len()), (count, count));
-        assert_eq!((copy.card(), visitor.reported_keys()), (Some(&b"push\n"[..]), Some(3000)));
+        assert_eq!(copy.card(), Some(&b"push\n"[..]));
+        assert_eq!(visitor.reported_usage().permanent_keys, 3000);
         // The later rounds use sketches, and find the two in sync.
         (0..10).for_each(|_| assert!(round(&mut visitor, &mut member) < 200));
     }
@@ -92,10 +93,34 @@ fn the_gaps_in_a_visitors_copies_reach_nobody() {
 }
 
 #[test]
+fn a_visitor_that_sends_a_message_passes_on_nothing_else() {
+    let (mut member, mut visitor) = (member(), visitor(prefix("1/1")));
+    round(&mut visitor, &mut member);
+    let mut other = host("other", Config::default());
+    let reader = other.subscribe(b"");
+    visitor.broadcast(b"topic", b"text").expect("a message");
+    round(&mut visitor, &mut other);
+    assert_eq!(other.take_messages(reader, 9).last().map(|it| it.value()), Some(&b"text"[..]));
+    assert_eq!((other.participant(b"m").is_some(), other.shared_len()), (false, 0));
+}
+
+#[test]
+fn too_many_prefixes_for_a_message_become_shorter_ones() {
+    let keys = Vec::from_iter((0..3000).step_by(3).map(|at| format!("{}/{at}", at % 3)));
+    let scope = Scope::covering(keys.iter().map(String::as_bytes));
+    let (mut member, mut visitor) = (member(), visitor(scope));
+    round(&mut visitor, &mut member);
+    assert_eq!(visitor.shared_len(), keys.len());
+}
+
+#[test]
 fn a_follower_cannot_demand_a_search() {
     let (mut member, mut follower) = (member(), visitor(prefix("none")));
     let exchange = member.read_only_exchange(Rounds::One);
     let link = Link::new([&mut follower, &mut member], Rounds::One, Mode::PushPull);
     Link { exchange, ..link }.finish(|_| ());
-    assert_eq!((follower.view().shared_len(), follower.reported_keys()), (3000, None));
+    assert_eq!(
+        (follower.view().shared_len(), follower.reported_usage()),
+        (3000, Default::default())
+    );
 }

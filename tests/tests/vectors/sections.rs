@@ -223,7 +223,10 @@ fn check(vector: &Value) {
     }
     let (read, expected) = match number(vector, "tag") {
         tag::TIME => {
-            let read = |time| json!({ "time": time, "keys": host.reported_keys() });
+            let read = |time| {
+                let keys = Some(host.reported_usage().permanent_keys).filter(|keys| *keys > 0);
+                json!({ "time": time, "keys": keys })
+            };
             (json!(decoded.time_ms().map(read)), fields.clone())
         }
         tag::QUESTION => {

@@ -13,10 +13,27 @@ fn short_commands_fetch_no_other_keys() {
         cluster.host().shared().set(&key, &noise).expect("a write");
     }
     let own = "get other/7 --member m0";
-    for line in ["set a/b 1", "get a/b", "list a/", "export a/", "delete a/b", "members", own] {
+    cluster.host().totals("hits/").add("a", 1, Duration::from_secs(600)).expect("an add");
+    let keys = ["set a/b 1", "get a/b", "list a/", "export a/", "delete a/b", "import -", own];
+    let others = ["members", "total hits/a", "clear hits/a", "broadcast topic text"];
+    for line in keys.into_iter().chain(others) {
         let before = cluster.nodes[0].stats().bytes_out;
-        cluster.run(line).ok();
+        cluster.feed(line, b"a=1\nz=2\n").ok();
         assert!(cluster.nodes[0].stats().bytes_out < before + 10_000, "{line}");
+    }
+}
+
+#[test]
+fn an_import_counts_the_keys_that_it_has_not_fetched() {
+    let file = format!(r#"{{"new": {{"value": "{}", "ttl_ms": 60000}}}}"#, "v".repeat(9_000));
+    for (limit, max) in [("ttl_keys", 3), ("state_bytes", 35_000)] {
+        let mut cluster = Cluster::of(0);
+        cluster.add("m0", |node| node.option(limit, max));
+        for key in ["a", "b", "c"] {
+            let ttl = Duration::from_secs(3600);
+            cluster.host().shared().set_expiring(key, [7; 9_000], ttl).expect("a write");
+        }
+        cluster.feed("import -", file.as_bytes()).fails(2, &format!("the limit {limit} is"));
     }
 }
 

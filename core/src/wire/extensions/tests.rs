@@ -4,6 +4,7 @@ use super::*;
 use crate::wire::ledger::{LedgerPage, Outline};
 use crate::wire::message::{Kind, Sender};
 use crate::wire::rates::MAX_RATE;
+use crate::wire::time::SharedUsage;
 
 fn writer(budget: usize) -> Writer {
     Writer::new(Kind::Ack, 1, Sender { id: b"a", short: 0, generation: 1, nonce: 1 }, budget)
@@ -13,11 +14,12 @@ fn writer(budget: usize) -> Writer {
 fn the_sections_that_are_cut_leave_room_for_the_longest_required_ones() {
     let scope = Scope::Prefix([7; 1024].into());
     let most = u64::MAX >> 1;
+    let usage = SharedUsage { permanent_keys: most, ttl_keys: most, bytes: most };
     let spans = vec![Span { key: 1, writer: 2, from: 1 << 57, to: 1 << 58 }; 100];
     let page = Some(LedgerPage { forgotten: 1, nonce: 1, spans });
     let all = Extensions {
         features: Features { accepts_pushes: true, ..Features::default() },
-        time: Some(Time { wall_ms: most, permanent_keys: Some(most) }),
+        time: Some(Time { wall_ms: most, usage: Some(usage) }),
         ledger: Some((LedgerSection { outline: Outline::default(), page }, usize::MAX)),
         objections: vec![LedgerObjection { key: 1, version: 1 << 57, span: (0, 1 << 58) }; 100],
         scope: Some(&scope),

@@ -57,6 +57,9 @@ impl Checker for Copies {
 impl Copies {
     fn check_host(&mut self, world: &World, at: usize) {
         let (view, config) = (world.view(at), &world.machines[at].spec.config);
+        world.machines[at]
+            .host
+            .read(|host| assert_eq!(host.shared_len(), host.view().shared_len()));
         let has_low_limits = world.has_low_limits();
         // At a limit, a copy drops its history before it refuses an update.
         let all_keep_history = !has_low_limits

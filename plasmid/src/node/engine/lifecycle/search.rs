@@ -73,7 +73,7 @@ pub(crate) struct Search {
 
 impl Search {
     pub(crate) fn new(host: &Host, spans_machines: bool) -> Result<Self, Error> {
-        let has_state = host.read(|host| host.view().shared_len() > 0)?;
+        let has_state = host.read(|host| host.shared_len() > 0)?;
         host.lock().write(|host| host.set_searching(true))?;
         let progress = Progress { has_state, ..Progress::default() };
         let has_stored_keys = host.read(has_shared_writes)?;
