@@ -10,12 +10,6 @@ const { Reader, sourceOf } = require('./reader.js')
 /** @import { Handle } from './handle.js' */
 
 /**
- * The number of changes that an iterator reads at a time. It is small because each change can hold
- * a 1 MiB value.
- */
-const PAGE_SIZE = 64
-
-/**
  * An item of the change feed. Its `kind` is one of:
  *
  * - `set`: a key has a new value.
@@ -95,11 +89,30 @@ function checkSelection({ cursor, prefix, participant }) {
  * @returns {{ changes: any[], cursor: Buffer }}
  */
 function readPage(handle, { cursor, prefix, participant }, limit) {
-  const page = native.changes(handle.host, cursor, limit, prefix, participant)
-  for (const change of page.changes) {
-    if (handle.encoding === 'json' && change.kind === 'set') parseJson(handle, change)
+  return decodePage(handle, native.changes(handle.host, cursor, limit, prefix, participant))
+}
+
+/**
+ * Make changes of the addon's list of their fields.
+ * @param {Handle} handle
+ * @param {[any[], string | Buffer]} page
+ * @returns {{ changes: any[], cursor: Buffer }}
+ */
+function decodePage(handle, [cells, cursor]) {
+  const changes = []
+  for (let at = 0; at < cells.length; ) {
+    const [kind, participant, key, value] = [cells[at++], cells[at++], cells[at++], cells[at++]]
+    const [version, generation, shared] = [cells[at++], cells[at++], cells[at++]]
+    if (kind === 'set') {
+      const change = { kind, participant, key, value, version, generation, shared }
+      changes.push(handle.encoding === 'json' ? parseJson(handle, change) : change)
+    } else if (kind === 'delete') {
+      changes.push({ kind, participant, key, version, generation, shared })
+    } else {
+      changes.push({ kind, participant, version, generation, shared })
+    }
   }
-  return { changes: page.changes, cursor: toBuffer(page.cursor) }
+  return { changes, cursor: toBuffer(cursor) }
 }
 
 /**
@@ -116,12 +129,15 @@ class Changes extends Reader {
    */
   constructor(handle, options) {
     const selection = checkSelection(options)
+    const { cursor, prefix, participant } = selection
+    const watch = native.watch(handle.host, cursor, prefix, participant)
     function* read() {
-      const { changes, cursor } = readPage(handle, selection, PAGE_SIZE)
-      yield* changes
-      selection.cursor = cursor
+      const page = decodePage(handle, native.takeChanges(handle.host, watch))
+      yield* page.changes
+      selection.cursor = page.cursor
     }
-    super(sourceOf(handle), read, options.signal)
+    const source = sourceOf(handle, () => native.watchNews(watch))
+    super(source, read, options.signal, () => native.freeWatch(watch))
     this.#selection = selection
   }
 

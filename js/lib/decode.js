@@ -55,6 +55,21 @@ function decodeAll(handle, updates) {
   return updates
 }
 
+/**
+ * Make updates of the addon's list of their fields.
+ * @param {Handle} handle
+ * @param {any[]} cells
+ * @returns {any[]}
+ */
+function decodeUpdates(handle, cells) {
+  const updates = []
+  for (let at = 0; at < cells.length; at += 3) {
+    updates.push({ version: cells[at], key: cells[at + 1], value: cells[at + 2] })
+  }
+  return decodeAll(handle, updates)
+}
+
 exports.decode = decode
+exports.decodeUpdates = decodeUpdates
 exports.decodeAll = decodeAll
 exports.parseJson = parseJson

@@ -63,7 +63,9 @@ function readFollower(source, signal) {
     }
   }
 
-  return new Reader(source, read, signal, () => source.readers.delete(note))
+  const { news, isOpen } = source
+  const waiting = { isOpen, wait: news.wait.bind(news), stop: () => news.wake() }
+  return new Reader(waiting, read, signal, () => source.readers.delete(note))
 }
 
 exports.readFollower = readFollower

@@ -103,7 +103,8 @@ class Live {
       return diff
     }
     const read = () => native.takeDiffs(handle.host, diffs).map(convert)
-    return new Reader(sourceOf(handle), read, signal)
+    const source = sourceOf(handle, () => native.diffsNews(diffs))
+    return new Reader(source, read, signal, () => native.freeDiffs(diffs))
   }
 
   [Symbol.iterator]() {

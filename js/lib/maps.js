@@ -3,7 +3,7 @@
 const { EventEmitter } = require('node:events')
 const { inspect } = require('node:util')
 const { checkInteger, checkOptions, checkType } = require('./arguments.js')
-const { decode, decodeAll } = require('./decode.js')
+const { decode, decodeUpdates } = require('./decode.js')
 const { checkEncoding, encodeName, encodeOptionalName } = require('./encoding.js')
 const { native, toBuffer } = require('./native.js')
 
@@ -113,7 +113,7 @@ class Maps extends EventEmitter {
    * @returns {Update<E>[]}
    */
   history(key, participant) {
-    return decodeAll(
+    return decodeUpdates(
       this.#handle,
       native.history(this.#handle.host, encodeName(key), encodeOptionalName(participant)),
     )
@@ -126,7 +126,7 @@ class Maps extends EventEmitter {
    * @returns {[Name<E>, Value<E>][]}
    */
   entries(participant) {
-    const rows = decodeAll(
+    const rows = decodeUpdates(
       this.#handle,
       native.entries(this.#handle.host, encodeOptionalName(participant)),
     )
@@ -139,7 +139,7 @@ class Maps extends EventEmitter {
    * @returns {Update<E>[]}
    */
   updates(participant) {
-    return decodeAll(
+    return decodeUpdates(
       this.#handle,
       native.updates(this.#handle.host, encodeOptionalName(participant)),
     )

@@ -35,7 +35,8 @@ function readMessages(handle, prefix, options) {
     return Object.assign(message, { value }, raw && { raw, error })
   }
   const read = () => native.takeMessages(handle.host, messages).map(decode)
-  return new Reader(sourceOf(handle), read, signal, () => native.freeMessages(messages))
+  const source = sourceOf(handle, () => native.messagesNews(messages))
+  return new Reader(source, read, signal, () => native.freeMessages(messages))
 }
 
 exports.readMessages = readMessages

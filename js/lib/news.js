@@ -1,7 +1,7 @@
 'use strict'
 
 const { Socket } = require('node:net')
-const { native, toBuffer } = require('./native.js')
+const { native } = require('./native.js')
 
 /** @typedef {{ ref(): void, unref(): void, destroy(): void }} Pipe */
 
@@ -49,10 +49,15 @@ class News {
   /** @type {Pipe | undefined} */
   #pipe
   /**
-   * The position up to which `watch` has skipped the change feed.
-   * @type {Buffer | undefined}
+   * The readers that wait only for their own changes, by their tickets. The addon posts a ticket
+   * when such a change has come.
+   * @type {Map<number, (value?: unknown) => void>}
    */
-  #cursor
+  #selective = new Map()
+  /** @type {unknown} */
+  #tickets
+  #lastTicket = 0
+  #willTakeTickets = false
   /** Called whenever the node signals a change or an event. */
   onSignal = () => {}
 
@@ -87,6 +92,41 @@ class News {
     signal?.removeEventListener('abort', wake)
   }
 
+  newTicket() {
+    return ++this.#lastTicket
+  }
+
+  /**
+   * Wait until the addon signals the handle of one reader, or the signal is aborted.
+   * @param {unknown} own
+   * @param {number} ticket
+   * @param {AbortSignal} [signal]
+   */
+  async waitFor(own, ticket, signal) {
+    if (native.postWhenSignalled(own, (this.#tickets ??= native.newTickets()), ticket)) return
+    const end = () => this.endWait(ticket)
+    signal?.addEventListener('abort', end)
+    this.#pipe?.ref()
+    await new Promise((resolve) => this.#selective.set(ticket, resolve))
+    signal?.removeEventListener('abort', end)
+  }
+
+  /** @param {number} ticket */
+  endWait(ticket) {
+    this.#selective.get(ticket)?.()
+    this.#selective.delete(ticket)
+    this.#unrefIfIdle()
+  }
+
+  #takeTickets = () => {
+    this.#willTakeTickets = false
+    for (const ticket of native.takeTickets(this.#tickets)) this.endWait(ticket)
+  }
+
+  #unrefIfIdle() {
+    if (this.#readers.size === 0 && this.#selective.size === 0) this.#pipe?.unref()
+  }
+
   /**
    * Call `watcher` once, after the next change of `host`. Unlike `wait`, this does not keep the
    * process running.
@@ -96,7 +136,7 @@ class News {
   watch(host, watcher) {
     this.#watchers.add(watcher)
     // A node's thread signals a change only after the change feed was read to its end.
-    if (this.#pipe) this.#cursor = toBuffer(native.latestCursor(host, this.#cursor))
+    if (this.#pipe) native.latestCursor(host)
   }
 
   /** @param {() => void} watcher */
@@ -104,16 +144,20 @@ class News {
     this.#watchers.delete(watcher)
   }
 
-  /** Wake all readers and watchers. They run in a microtask, never during this call. */
+  /** Wake the readers and watchers. They run in a microtask, never during this call. */
   wake() {
     if (this.#watchers.size > 0) {
       for (const watcher of this.#watchers) queueMicrotask(watcher)
       this.#watchers.clear()
     }
+    if (this.#selective.size > 0 && !this.#willTakeTickets) {
+      this.#willTakeTickets = true
+      queueMicrotask(this.#takeTickets)
+    }
     if (this.#readers.size === 0) return
     for (const resolve of this.#readers) resolve()
     this.#readers.clear()
-    this.#pipe?.unref()
+    this.#unrefIfIdle()
   }
 }
 

@@ -5,8 +5,33 @@ const { checkSignal } = require('./arguments.js')
 const { throwIfAborted } = require('./errors.js')
 const { native } = require('./native.js')
 
-/** @param {import('./handle.js').Handle} handle */
-const sourceOf = ({ host, news }) => ({ news, isOpen: () => native.isOpen(host) })
+/**
+ * What a reader waits for.
+ * @typedef {object} Source
+ * @property {() => boolean} isOpen
+ * @property {(signal?: AbortSignal) => Promise<void>} wait
+ * @property {() => void} stop Ends the wait for good.
+ */
+
+/**
+ * Return a source that wakes a reader of a host only for its own changes.
+ * @param {import('./handle.js').Handle} handle
+ * @param {() => unknown} open Returns the addon's handle for those changes.
+ * @returns {Source}
+ */
+function sourceOf({ host, news }, open) {
+  /** @type {unknown} */
+  let own
+  const ticket = news.newTicket()
+  return {
+    isOpen: () => native.isOpen(host),
+    wait: (signal) => news.waitFor((own ??= open()), ticket, signal),
+    stop() {
+      news.endWait(ticket)
+      if (own) native.freeNews(own)
+    },
+  }
+}
 
 /**
  * An async iterator that reads from a host or a follower, and ends when that closes.
@@ -19,7 +44,7 @@ class Reader {
   #isStopped = false
 
   /**
-   * @param {{ news: import('./news.js').News, isOpen: () => boolean }} source
+   * @param {Source} source
    * @param {() => Iterable<T>} read Returns the next items, or none if there are none now.
    * @param {AbortSignal} [signal]
    * @param {() => void} [free] Runs when the reader stops early. It can run several times.
@@ -49,21 +74,21 @@ class Reader {
       }
       // Yield to the event loop between pages.
       if (hasRead) await setImmediate()
-      else if (isOpen) await this.#source.news.wait(signal)
+      else if (isOpen) await this.#source.wait(signal)
       else return
     }
   }
 
   /** @param {AbortSignal} [signal] */
   #check(signal) {
-    if (signal?.aborted) this.#free()
+    if (signal?.aborted) this.#stop()
     throwIfAborted(signal)
   }
 
   #stop() {
     this.#isStopped = true
     this.#free()
-    this.#source.news.wake()
+    this.#source.stop()
   }
 
   next() {

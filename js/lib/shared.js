@@ -1,7 +1,7 @@
 'use strict'
 
 const { checkInteger, checkOptions } = require('./arguments.js')
-const { decode, decodeAll } = require('./decode.js')
+const { decode, decodeUpdates } = require('./decode.js')
 const { checkEncoding, encode, encodeName } = require('./encoding.js')
 const { Live } = require('./live.js')
 const { native } = require('./native.js')
@@ -86,7 +86,7 @@ class SharedMap {
    * @param {Word} key
    */
   has(key) {
-    return native.sharedGet(this.#handle.host, encodeName(key), true) !== null
+    return native.sharedHas(this.#handle.host, encodeName(key))
   }
 
   /**
@@ -114,7 +114,7 @@ class SharedMap {
    *   import('./encoding.js').Invalid)[]}
    */
   updates() {
-    return decodeAll(this.#handle, native.sharedEntries(this.#handle.host))
+    return decodeUpdates(this.#handle, native.sharedEntries(this.#handle.host))
   }
 
   /**

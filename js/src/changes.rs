@@ -1,31 +1,34 @@
 //! The change feed.
 
 use napi::Result;
-use napi::bindgen_prelude::{BigInt, BufferSlice};
+use napi::bindgen_prelude::BufferSlice;
 use napi_derive::napi;
-use plasmid::Filter;
+use plasmid::{Changes, Filter, Watch};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::value::{Bytes, Data, Name, Number, Raw, Version, version};
+use crate::tickets::{ReaderNews, news_of};
+use crate::value::{Bytes, Cell, Number, Raw};
 
-/// An item of the change feed. `../lib/changes.js` documents the fields.
-#[napi(object, object_from_js = false)]
-pub struct Change {
-    pub kind: &'static str,
-    pub participant: Name,
-    pub key: Option<Name>,
-    pub value: Option<Data>,
-    pub version: Version,
-    pub generation: BigInt,
-    pub shared: bool,
-}
+/// The cells of the changes, and the next cursor. `../lib/changes.js` documents the fields.
+type Page = (Vec<Cell>, Raw);
 
-#[napi(object, object_from_js = false)]
-pub struct Page {
-    pub changes: Vec<Change>,
-    pub cursor: Raw,
+fn convert(host: &Host, page: Changes) -> Page {
+    let cells = |change: plasmid::Change<'_>| {
+        let origin = change.origin();
+        [
+            Cell::Word(change.name()),
+            Cell::Name(host.name(origin.participant)),
+            change.key().map_or(Cell::None, |key| Cell::Name(host.name(key))),
+            change.value().map_or(Cell::None, |value| Cell::Data(host.data(value))),
+            Cell::version(origin.version, origin.is_shared),
+            Cell::Big(origin.generation),
+            Cell::Flag(origin.is_shared),
+        ]
+    };
+    (page.iter().flat_map(cells).collect(), Raw(page.cursor))
 }
 
 #[napi(catch_unwind)]
@@ -41,27 +44,44 @@ pub fn changes(
         participant: participant.as_deref(),
     };
     let page = host.host.next_changes(cursor.as_deref(), limit.size(), filter).map_err(js_error)?;
-    let change = |change: plasmid::Change<'_>| {
-        let origin = change.origin();
-        Change {
-            kind: change.name(),
-            participant: host.name(origin.participant),
-            key: change.key().map(|key| host.name(key)),
-            value: change.value().map(|value| host.data(value)),
-            version: version(origin.version, origin.is_shared),
-            generation: origin.generation.into(),
-            shared: origin.is_shared,
-        }
-    };
-    Ok(Page { changes: page.iter().map(change).collect(), cursor: Raw(page.cursor) })
+    Ok(convert(&host, page))
 }
 
 /// Returns a cursor at the end of the change feed, from which only future changes are read.
-/// Without an earlier `cursor`, this takes time in proportion to the size of the state.
 #[napi(catch_unwind)]
-pub fn latest_cursor(host: Handle<Host>, cursor: Option<BufferSlice<'_>>) -> Result<Raw> {
-    // No participant has an empty id, so this selects nothing.
-    let nothing = Filter { participant: Some(&[]), ..Filter::default() };
-    let end = host.host.next_changes(cursor.as_deref(), usize::MAX, nothing).map_err(js_error)?;
-    Ok(Raw(end.cursor))
+pub fn latest_cursor(host: Handle<Host>) -> Result<Raw> {
+    host.host.skip_changes().map(Raw).map_err(js_error)
+}
+
+#[napi(catch_unwind)]
+pub fn watch(
+    host: Handle<Host>,
+    cursor: Option<BufferSlice<'_>>,
+    prefix: Option<Bytes>,
+    participant: Option<Bytes>,
+) -> Handle<Freeable<Watch>> {
+    let mut watch = host.host.watch().prefix(prefix.as_deref().unwrap_or_default());
+    if let Some(cursor) = cursor {
+        watch = watch.resume(&*cursor);
+    }
+    if let Some(id) = participant {
+        watch = watch.participant(&*id);
+    }
+    Handle::new(Freeable::new(watch))
+}
+
+#[napi(catch_unwind)]
+pub fn watch_news(watch: Handle<Freeable<Watch>>) -> Result<ReaderNews> {
+    news_of(&watch, Watch::news)
+}
+
+/// Returns the next changes, or none. The caller finds out by itself whether the host is closed.
+#[napi(catch_unwind)]
+pub fn take_changes(host: Handle<Host>, watch: Handle<Freeable<Watch>>) -> Result<Page> {
+    Ok(convert(&host, watch.with(Watch::next_page)?))
+}
+
+#[napi(catch_unwind)]
+pub fn free_watch(watch: Handle<Freeable<Watch>>) {
+    watch.free();
 }

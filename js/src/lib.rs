@@ -36,6 +36,7 @@ mod read;
 mod shared;
 mod stream;
 mod sys;
+mod tickets;
 mod totals;
 mod value;
 mod write;

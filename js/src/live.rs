@@ -8,6 +8,7 @@ use crate::error::js_error;
 use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
+use crate::tickets::{ReaderNews, news_of};
 use crate::value::{Bytes, Data, Name, Number};
 
 #[napi(object, object_from_js = false)]
@@ -73,6 +74,16 @@ pub fn live_owners(
 #[napi(catch_unwind)]
 pub fn live_diffs(live: Handle<Live>) -> Result<Handle<Freeable<Diffs>>> {
     Ok(Handle::new(Freeable::new(live.diffs().map_err(js_error)?)))
+}
+
+#[napi(catch_unwind)]
+pub fn diffs_news(diffs: Handle<Freeable<Diffs>>) -> Result<ReaderNews> {
+    news_of(&diffs, Diffs::news)
+}
+
+#[napi(catch_unwind)]
+pub fn free_diffs(diffs: Handle<Freeable<Diffs>>) {
+    diffs.free();
 }
 
 /// Returns one difference or none. The caller finds out by itself whether the host is closed.

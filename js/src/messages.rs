@@ -8,6 +8,7 @@ use crate::error::js_error;
 use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
+use crate::tickets::{ReaderNews, news_of};
 use crate::value::{Bytes, Data, Name};
 
 #[napi(object, object_from_js = false)]
@@ -31,6 +32,11 @@ pub fn send(host: Handle<Host>, member: Bytes, topic: Bytes, value: Bytes) -> Re
 #[napi(catch_unwind)]
 pub fn messages(host: Handle<Host>, prefix: Bytes) -> Result<Handle<Freeable<Messages>>> {
     Ok(Handle::new(Freeable::new(host.host.messages(&*prefix).map_err(js_error)?)))
+}
+
+#[napi(catch_unwind)]
+pub fn messages_news(messages: Handle<Freeable<Messages>>) -> Result<ReaderNews> {
+    news_of(&messages, Messages::news)
 }
 
 /// Returns the next messages, or none. The caller finds out by itself whether the host is closed.

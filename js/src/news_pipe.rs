@@ -25,9 +25,3 @@ pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
     let descriptor = sys::duplicate(&news).map_err(|_| js_error(Error::Descriptors))?;
     Ok(NewsPipe { descriptor, news: Handle::new(Freeable::new(news)) })
 }
-
-/// Closes the addon's own descriptors of the pipe.
-#[napi(catch_unwind)]
-pub fn free_news(news: Handle<Freeable<News>>) {
-    news.free();
-}

@@ -12,15 +12,7 @@ use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::position;
 use crate::promise::catch_panic;
-use crate::value::{Bytes, Count, Data, Name, Number, Raw, Version, version};
-
-/// An update, converted for JavaScript. `value` is `None` for a delete.
-#[napi(object, object_from_js = false)]
-pub struct Row {
-    pub version: Version,
-    pub key: Name,
-    pub value: Option<Data>,
-}
+use crate::value::{Bytes, Cell, Count, Data, Name, Number, Raw};
 
 impl Host {
     /// Calls `work` with a participant (by default, the host's own). Returns `None` if the
@@ -35,16 +27,17 @@ impl Host {
         })
     }
 
-    fn rows<'a>(&self, updates: impl IntoIterator<Item = Update<'a>>) -> Vec<Row> {
-        updates.into_iter().map(|update| self.row(&update, false)).collect()
-    }
-
-    pub(crate) fn row(&self, update: &Update<'_>, is_shared: bool) -> Row {
-        Row {
-            version: version(update.version, is_shared),
-            key: self.name(update.key),
-            value: update.value.map(|value| self.data(value)),
-        }
+    /// The version, the key and the value of each update. A delete has no value.
+    pub(crate) fn rows<'a>(
+        &self,
+        updates: impl IntoIterator<Item = Update<'a>>,
+        is_shared: bool,
+    ) -> Vec<Cell> {
+        let cells = |Update { version, key, value }: Update<'_>| {
+            let value = value.map_or(Cell::None, |value| Cell::Data(self.data(value)));
+            [Cell::version(version, is_shared), Cell::Name(self.name(key)), value]
+        };
+        updates.into_iter().flat_map(cells).collect()
     }
 }
 
@@ -86,20 +79,20 @@ pub fn get_from_all(host: Handle<Host>, key: Bytes, only_alive: bool) -> Result<
 }
 
 #[napi(catch_unwind)]
-pub fn history(host: Handle<Host>, key: Bytes, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.with_participant(participant, |one| host.rows(one.history(&key)))?;
+pub fn history(host: Handle<Host>, key: Bytes, participant: Option<Bytes>) -> Result<Vec<Cell>> {
+    let rows = host.with_participant(participant, |one| host.rows(one.history(&key), false))?;
     Ok(rows.unwrap_or_default())
 }
 
 #[napi(catch_unwind)]
-pub fn entries(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.with_participant(participant, |one| host.rows(one.entries()))?;
+pub fn entries(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Cell>> {
+    let rows = host.with_participant(participant, |one| host.rows(one.entries(), false))?;
     Ok(rows.unwrap_or_default())
 }
 
 #[napi(catch_unwind)]
-pub fn updates(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.with_participant(participant, |one| host.rows(one.updates()))?;
+pub fn updates(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Cell>> {
+    let rows = host.with_participant(participant, |one| host.rows(one.updates(), false))?;
     Ok(rows.unwrap_or_default())
 }
 

@@ -6,8 +6,7 @@ use napi_derive::napi;
 
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::read::Row;
-use crate::value::{Bytes, Count, Data, Number};
+use crate::value::{Bytes, Cell, Count, Data, Number};
 use crate::write::{WritePromise, millis, write_later};
 
 #[napi(catch_unwind)]
@@ -51,20 +50,23 @@ pub fn shared_get(host: Handle<Host>, key: Bytes, is_text: bool) -> Result<Optio
 }
 
 #[napi(catch_unwind)]
+pub fn shared_has(host: Handle<Host>, key: Bytes) -> Result<bool> {
+    host.read(|host| host.view().get_shared(&key).is_some())
+}
+
+#[napi(catch_unwind)]
 pub fn shared_ttl(host: Handle<Host>, key: Bytes) -> Result<Option<Count>> {
     host.read(|host| host.view().shared_ttl_ms(&key).flatten().map(Count))
 }
 
 #[napi(catch_unwind)]
-pub fn shared_entries(host: Handle<Host>) -> Result<Vec<Row>> {
-    host.read(|inner| {
-        inner.view().shared_entries().iter().map(|entry| host.row(entry, true)).collect()
-    })
+pub fn shared_entries(host: Handle<Host>) -> Result<Vec<Cell>> {
+    host.read(|inner| host.rows(inner.view().shared_entries(), true))
 }
 
 #[napi(catch_unwind)]
 pub fn shared_size(host: Handle<Host>) -> Result<Count> {
-    host.read(|host| Count(host.view().shared_len() as u64))
+    host.read(|host| Count(host.shared_len() as u64))
 }
 
 #[napi(catch_unwind)]

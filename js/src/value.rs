@@ -5,7 +5,7 @@
 use std::ops::Deref;
 
 use napi::bindgen_prelude::{
-    BigInt, BufferSlice, Either, Env, FromNapiValue, Result, ToNapiValue, TypeName, ValueType, sys,
+    BigInt, BufferSlice, Env, FromNapiValue, Result, ToNapiValue, TypeName, ValueType, sys,
 };
 
 use crate::sys::IS_WASM;
@@ -125,12 +125,40 @@ impl ToNapiValue for Count {
     }
 }
 
-/// A version for JavaScript. The versions of shared keys are too large for a `number`, so they are
-/// always a `bigint`.
-pub type Version = Either<Count, BigInt>;
+/// One field of a row. JavaScript gets the fields of all rows in one list, because it makes objects
+/// much faster than Node-API does.
+pub enum Cell {
+    None,
+    Flag(bool),
+    Count(u64),
+    Big(u64),
+    Word(&'static str),
+    Name(Name),
+    Data(Data),
+}
 
-pub(crate) fn version(number: u64, is_shared: bool) -> Version {
-    if is_shared { Either::B(number.into()) } else { Either::A(Count(number)) }
+impl Cell {
+    /// The versions of shared keys are too large for a `number`, so they are always a `bigint`.
+    pub(crate) const fn version(number: u64, is_shared: bool) -> Cell {
+        if is_shared { Cell::Big(number) } else { Cell::Count(number) }
+    }
+}
+
+impl ToNapiValue for Cell {
+    unsafe fn to_napi_value(env: sys::napi_env, cell: Self) -> Result<sys::napi_value> {
+        // SAFETY: napi-rs passes a valid environment.
+        unsafe {
+            match cell {
+                Cell::None => ToNapiValue::to_napi_value(env, ()),
+                Cell::Flag(flag) => ToNapiValue::to_napi_value(env, flag),
+                Cell::Count(number) => ToNapiValue::to_napi_value(env, Count(number)),
+                Cell::Big(number) => ToNapiValue::to_napi_value(env, BigInt::from(number)),
+                Cell::Word(word) => ToNapiValue::to_napi_value(env, word),
+                Cell::Name(name) => ToNapiValue::to_napi_value(env, name),
+                Cell::Data(data) => ToNapiValue::to_napi_value(env, data),
+            }
+        }
+    }
 }
 
 /// A value for JavaScript: a string if `is_text` is set and the bytes are valid UTF-8, and

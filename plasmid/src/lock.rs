@@ -20,6 +20,7 @@ use plasmid_core::Host;
 
 use crate::error::Error;
 use crate::sys::{Bell, Pipe, Sleep, forks};
+use crate::wake::interests::Interests;
 use crate::wake::wakeups::{SiblingWrites, Wakeups};
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
@@ -87,6 +88,7 @@ pub(crate) struct Lock {
     /// Held by the first waiting thread until it has locked `host`, so that it cannot be overtaken.
     next: Mutex<()>,
     pub(crate) wakeups: Wakeups,
+    interests: Mutex<Interests>,
     /// The value of [`forks`] when the lock was created. It differs in a forked child.
     forks: u64,
 }
@@ -116,6 +118,7 @@ impl Lock {
             waiting_writers: AtomicUsize::new(0),
             next: Mutex::new(()),
             wakeups: Wakeups::default(),
+            interests: Mutex::default(),
             forks: forks(),
         }
     }
@@ -135,8 +138,16 @@ impl Lock {
         let earlier = std::mem::replace(&mut guarded.siblings, siblings);
         drop(guarded);
         if earlier.is_some() {
-            self.wakeups.wake_readers();
+            self.wakeups.wake_all();
         }
+    }
+
+    /// Runs `work` on the selective readers. It must not lock the host.
+    pub(crate) fn with_interests<R>(&self, work: impl FnOnce(&mut Interests) -> R) -> R {
+        let mut interests = self.interests.lock().unwrap_or_else(PoisonError::into_inner);
+        let result = work(&mut interests);
+        self.wakeups.set_some_armed(interests.has_sleepers());
+        result
     }
 
     /// Like [`begin_read`](Lock::begin_read), but the host has all writes that its siblings have
@@ -214,11 +225,24 @@ impl Lock {
     /// Releases the write lock. If the host has changed, tells its siblings and waiting readers.
     #[inline(always)]
     pub(crate) fn end_write(&self, writing: Writing<'_>) {
-        let Writing { host, changes, writes, members } = writing;
         // In a forked child, a read can expire keys. But the siblings and readers are the parent's.
-        if host.change_count() == changes || self.is_inherited() {
+        if writing.host.change_count() == writing.changes || self.is_inherited() {
             return;
         }
+        if self.wakeups.are_some_armed() { self.review(writing) } else { self.announce(writing) }
+    }
+
+    /// Like [`announce`](Lock::announce), and wakes the selective readers that it concerns.
+    #[inline(never)]
+    fn review(&self, mut writing: Writing<'_>) {
+        let signals = self.with_interests(|interests| interests.review(&mut writing.host));
+        self.announce(writing);
+        self.wakeups.wake_some(&signals);
+    }
+
+    /// Releases the write lock after a change.
+    #[inline(always)]
+    fn announce(&self, Writing { host, writes, members, .. }: Writing<'_>) {
         let due = self.wakeups.on_change(host.written_count() != writes);
         if host.siblings.is_some() {
             push(host, members)

@@ -10,9 +10,9 @@ use crate::host::Host;
 use crate::news::News;
 use crate::node::Node;
 use crate::shared_map::SharedMap;
-use crate::sys;
-use crate::text::Text;
+use crate::text::{OutputType, Text};
 use crate::threads::{HostHandle, Locked};
+use crate::{json, sys};
 
 #[pymethods]
 impl Host {
@@ -42,6 +42,9 @@ impl SharedMap {
 
 fn wrap<'py>(py: Python<'py>, class: &str, live: Live) -> PyResult<Bound<'py, PyAny>> {
     sys::guard_this_thread();
+    if live.host.output == OutputType::Json {
+        live.read(py, |live| live.count_only(json::is_valid))?;
+    }
     py.import("plasmid._live")?.call_method1(class, (live,))
 }
 
@@ -95,14 +98,22 @@ impl Live {
         Ok(all)
     }
 
+    fn __len__(&self, py: Python<'_>) -> Result<usize, CallError> {
+        self.read(py, plasmid::Live::len)
+    }
+
     fn owners(&self, py: Python<'_>, key: Key, count: Unsigned) -> PyResult<Vec<Text>> {
         let owners = self.read(py, |live| live.owners(&*key, count.size()))?;
         Ok(owners.into_iter().map(|id| self.host.output.wrap(id)).collect())
     }
 
     fn diffs(&self, py: Python<'_>) -> PyResult<(Diffs, News)> {
-        let diffs = Locked::new(self.read(py, plasmid::Live::diffs)?);
-        Ok((Diffs { host: self.host.clone(), diffs }, News::of(self.host.clone())?))
+        let (news, diffs) = self.read(py, |live| {
+            let mut diffs = live.diffs()?;
+            Ok((diffs.news()?, diffs))
+        })?;
+        let host = self.host.clone();
+        Ok((Diffs { host: host.clone(), diffs: Locked::new(diffs) }, News::of(host, news)))
     }
 }
 

@@ -60,10 +60,13 @@ impl Host {
         let timeout = timeout.map(|it| it.0.as_secs_f64());
         let host = self.host.clone();
         let prefix = prefix.as_deref().unwrap_or_default();
-        let reader = Some(host.detached(py, |host| Ok(host.messages(prefix)?))?);
-        let queue = Locked::new(Queue { reader, taken: VecDeque::new() });
+        let (news, reader) = host.detached(py, |host| {
+            let mut reader = host.messages(prefix)?;
+            Ok((reader.news()?, reader))
+        })?;
+        let queue = Locked::new(Queue { reader: Some(reader), taken: VecDeque::new() });
         let prefix = host.output.copy(prefix);
-        let arguments = (News::of(host.clone())?, Messages { host, queue }, timeout, prefix);
+        let arguments = (News::of(host.clone(), news), Messages { host, queue }, timeout, prefix);
         py.import("plasmid._messages")?.call_method1("Messages", arguments)
     }
 }

@@ -3,7 +3,7 @@
 use pyo3::prelude::*;
 
 use crate::duration::Seconds;
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::threads::HostHandle;
 use crate::tickets::{Listener, Tickets};
@@ -18,9 +18,8 @@ pub(crate) struct News {
 }
 
 impl News {
-    pub(crate) fn of(host: HostHandle) -> Result<Self, CallError> {
-        let listener = Listener::of(host.inner())?;
-        Ok(News { host, listener })
+    pub(crate) fn of(host: HostHandle, news: plasmid::News) -> Self {
+        News { host, listener: Listener::new(news) }
     }
 }
 
@@ -28,12 +27,15 @@ impl News {
 impl News {
     #[new]
     fn new(host: &Bound<'_, Host>) -> Result<Self, CallError> {
-        News::of(host.get().host.clone())
+        let host = host.get().host.clone();
+        let news = catch_panic(|| Ok(host.inner().news()?))?;
+        Ok(News::of(host, news))
     }
 
-    /// Return a new handle of the same host.
+    /// Return a new handle for the same changes.
     fn another(&self) -> Result<Self, CallError> {
-        News::of(self.host.clone())
+        let news = catch_panic(|| Ok(self.listener.news.another()?))?;
+        Ok(News::of(self.host.clone(), news))
     }
 
     /// Post `number` once, as soon as the host has new changes.

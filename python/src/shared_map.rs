@@ -155,7 +155,7 @@ impl SharedMap {
     /// map is empty, and the errors of `set`.
     fn popitem<'py>(&self, py: Python<'py>) -> PyResult<(Text, Bound<'py, PyAny>)> {
         let first = self.host.change_detached(py, |host| {
-            let key = host.view().shared_entries().first().map(|entry| entry.key.to_vec());
+            let key = host.view().shared_below(b"").map(|entry| entry.key).min().map(Vec::from);
             let Some(key) = key else { return Ok(None) };
             Ok(take(host, &key)?.map(|value| (key, value)))
         })?;
@@ -208,7 +208,7 @@ impl SharedMap {
         const PORTION: usize = 4096;
         let all: Vec<Vec<u8>> = self.host.change_detached(py, |host| {
             host.check_ready()?;
-            Ok(host.view().shared_entries().iter().map(|entry| entry.key.to_vec()).collect())
+            Ok(host.view().shared_below(b"").map(|entry| entry.key.to_vec()).collect())
         })?;
         let results = all.chunks(PORTION).map(|keys| {
             self.host.change_detached(py, |host| {
@@ -266,7 +266,7 @@ impl SharedMap {
     }
 
     fn __len__(&self, py: Python<'_>) -> Result<usize, CallError> {
-        self.host.detached(py, |host| Ok(host.shared().len()?))
+        self.host.read(py, core::Host::shared_len)
     }
 
     fn __iter__<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyIterator>> {
@@ -283,7 +283,7 @@ impl SharedMap {
     }
 
     fn __repr__(&self, py: Python<'_>) -> String {
-        let keys = self.host.read_quietly(py, |host| host.view().shared_len());
+        let keys = self.host.read_quietly(py, core::Host::shared_len);
         describe("SharedMap", keys.map(|keys| format!("keys={keys}")))
     }
 }
@@ -316,8 +316,12 @@ impl SharedMap {
     ) -> Result<Vec<Pair>, CallError> {
         self.host.detached(py, |host| {
             let view = host.view()?;
-            let all = view.shared_entries().into_iter().filter(|it| it.key.starts_with(prefix));
-            Ok(all.filter_map(|entry| Some((entry.key.to_vec(), copy(entry.value?)))).collect())
+            let mut all = Vec::from_iter(view.shared_below(prefix));
+            all.sort_unstable_by_key(|entry| entry.key);
+            Ok(all
+                .into_iter()
+                .filter_map(|entry| Some((entry.key.to_vec(), copy(entry.value?))))
+                .collect())
         })
     }
 }

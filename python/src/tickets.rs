@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use pyo3::exceptions::PyOSError;
 use pyo3::prelude::*;
 
-use crate::error::{CallError, catch_panic};
+use crate::error::CallError;
 
 /// The numbers of the waits that a host has signalled.
 #[pyclass(frozen, weakref, name = "_Tickets", module = "plasmid._native")]
@@ -43,9 +43,8 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    pub(crate) fn of(host: &plasmid::Host) -> Result<Self, CallError> {
-        let news = catch_panic(|| Ok(host.news()?))?;
-        Ok(Listener { news, tickets: Mutex::default() })
+    pub(crate) fn new(news: plasmid::News) -> Self {
+        Listener { news, tickets: Mutex::default() }
     }
 
     pub(crate) fn post_when_signalled(&self, tickets: &Bound<'_, Tickets>, number: u64) {

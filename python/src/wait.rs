@@ -43,7 +43,7 @@ pub(crate) fn wait(
         || deadline.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
     let hub = if left().is_zero() { None } else { Hub::current(py)? };
     let borrowed = match (&hub, cause) {
-        (Some(_), Cause::Of(host)) => Some(Listener::of(host)?),
+        (Some(_), Cause::Of(host)) => Some(Listener::new(catch_panic(|| Ok(host.news()?))?)),
         _ => None,
     };
     let listener = if let Cause::Own(own) = cause { Some(own) } else { borrowed.as_ref() };

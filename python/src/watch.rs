@@ -7,6 +7,7 @@ use crate::argument::{BYTES, Bytes, Key, type_error_with_hint};
 use crate::change;
 use crate::error::CallError;
 use crate::host::Host;
+use crate::news::News;
 use crate::threads::{HostHandle, Locked};
 
 pub(crate) const NO_CURSOR: &str =
@@ -59,6 +60,12 @@ impl Watch {
             watch = watch.participant(&*id);
         }
         Watch { host: host.host.clone(), watch: Locked::new(watch) }
+    }
+
+    /// Return a handle that only the changes for this reader signal.
+    fn news(&self, py: Python<'_>) -> Result<News, CallError> {
+        let news = self.watch.detached(py, |watch| Ok(watch.news()?))?;
+        Ok(News::of(self.host.clone(), news))
     }
 
     /// Return the next change, or None if there is none now. Raises `ClosedError` at the end.

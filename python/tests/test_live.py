@@ -24,7 +24,7 @@ def test_a_view_is_a_mapping_without_the_invalid_values(caplog: pytest.LogCaptur
     exchange(host, other)
     host.close()
     assert list(diffs) == [({}, {"flags/a": (None, [1])}, {"flags/b": 1})]
-    assert (list(flags), flags.get("flags/b", 7)) == (["flags/a"], 7)
+    assert (list(flags), len(flags), flags.get("flags/b", 7)) == (["flags/a"], 1, 7)
     assert "is not JSON" in caplog.text
 
 

@@ -7,6 +7,7 @@ use plasmid_core::{Change, Filter, Origin};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::wake::interests::Number;
 
 impl Host {
     /// Returns a page of up to about `limit` changes since `cursor`.
@@ -40,23 +41,38 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Result<Changes, Error> {
-        let page = |host: &mut plasmid_core::Host| {
-            let page = Changes::new(host.changes(cursor, limit, filter));
-            if !page.more {
-                self.lock().wakeups.arm_readers();
-            }
-            page
-        };
+        self.changes_for(None, cursor, limit, filter)
+    }
+
+    /// Like [`changes`](Host::changes). A selective `reader` skips what it has slept through, and
+    /// falls asleep again at the end of the feed.
+    pub(crate) fn changes_for(
+        &self,
+        reader: Option<Number>,
+        cursor: Option<&[u8]>,
+        limit: usize,
+        filter: Filter<'_>,
+    ) -> Result<Changes, Error> {
         if self.check_process().is_err() {
             self.check_readable()?;
             // A forked child must not block: a lock that was held during the fork is never
             // released.
+            let page =
+                |host: &mut plasmid_core::Host| Changes::new(host.changes(cursor, limit, filter));
             return self.lock().try_write(|_| true, page)?.map_err(|_| Error::Forked);
         }
-        let mut writing = self.lock().begin_fresh_write()?;
-        let page = page(&mut writing.host);
-        self.lock().end_write(writing);
-        self.lock().wakeups.delegate(self.lock());
+        let lock = self.lock();
+        let mut writing = lock.begin_fresh_write()?;
+        let skip_to = reader.and_then(|reader| lock.with_interests(|all| all.rise(reader)));
+        let page = Changes::new(writing.host.changes(skip_to.as_deref().or(cursor), limit, filter));
+        if !page.more {
+            lock.wakeups.arm_readers();
+            if let Some(reader) = reader {
+                lock.with_interests(|all| all.await_keys(reader, filter.prefix, &page.cursor));
+            }
+        }
+        lock.end_write(writing);
+        lock.wakeups.delegate(lock);
         Ok(page)
     }
 
@@ -72,11 +88,38 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Result<Changes, Error> {
-        let mut page = self.changes(cursor, limit, filter)?;
+        self.next_changes_for(None, cursor, limit, filter)
+    }
+
+    pub(crate) fn next_changes_for(
+        &self,
+        reader: Option<Number>,
+        cursor: Option<&[u8]>,
+        limit: usize,
+        filter: Filter<'_>,
+    ) -> Result<Changes, Error> {
+        let mut page = self.changes_for(reader, cursor, limit, filter)?;
         while page.is_empty() && page.more {
-            page = self.changes(Some(&page.cursor), limit, filter)?;
+            page = self.changes_for(reader, Some(&page.cursor), limit, filter)?;
         }
         Ok(page)
+    }
+
+    /// Returns the cursor at the end of the feed, as if all changes had been read.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`get`](Host::get), and [`Error::Forked`].
+    #[doc(hidden)]
+    pub fn skip_changes(&self) -> Result<Vec<u8>, Error> {
+        self.check_process()?;
+        let lock = self.lock();
+        let mut writing = lock.begin_fresh_write()?;
+        let cursor = writing.host.skip_changes();
+        lock.wakeups.arm_readers();
+        lock.end_write(writing);
+        lock.wakeups.delegate(lock);
+        Ok(cursor)
     }
 }
 

@@ -19,6 +19,7 @@ use crate::features::live::follow::{Followed, ViewScope};
 use crate::host::Host;
 use crate::host::shared::Shared;
 use crate::sys::Instant;
+use crate::wait::news::News;
 use crate::wait::pause::Pause;
 
 impl Host {
@@ -68,13 +69,29 @@ pub struct Live {
 impl Live {
     fn new(host: &Host, scope: ViewScope, prefix: &[u8]) -> Result<Self, Error> {
         let mut followed = Followed::new(scope, prefix);
-        followed.update(host)?;
+        followed.catch_up(host)?;
         Ok(Live { host: host.clone(), followed: Arc::new(followed.into()) })
     }
 
     /// Returns all entries, sorted by member and then by key.
     pub fn entries(&self) -> Result<Vec<LiveEntry>, Error> {
         self.read(|followed| followed.entries().collect())
+    }
+
+    /// The number of entries.
+    pub fn len(&self) -> Result<usize, Error> {
+        self.read(|followed| followed.len())
+    }
+
+    /// Whether the view has no entry.
+    pub fn is_empty(&self) -> Result<bool, Error> {
+        Ok(self.len()? == 0)
+    }
+
+    /// Makes [`len`](Live::len) count only some values, for a binding that skips invalid ones.
+    #[doc(hidden)]
+    pub fn count_only(&self, is_counted: fn(&[u8]) -> bool) -> Result<(), Error> {
+        self.read(|followed| followed.count_only(is_counted))
     }
 
     /// Returns the value of a shared key. The key includes the prefix.
@@ -106,26 +123,30 @@ impl Live {
         self.read(|followed| {
             let ranked = followed.members().map(|id| (Reverse(short_id(salt, id)), id));
             let mut ranked = Vec::from_iter(ranked);
+            if count < ranked.len() {
+                ranked.select_nth_unstable(count);
+                ranked.truncate(count);
+            }
             ranked.sort_unstable();
-            ranked.into_iter().take(count).map(|(_, id)| id.to_vec()).collect()
+            ranked.into_iter().map(|(_, id)| id.to_vec()).collect()
         })
     }
 
     /// Returns an iterator over the differences of this view. The first one adds all entries.
     pub fn diffs(&self) -> Result<Diffs, Error> {
         let host = self.host.clone();
-        let followed = self.read(Followed::clone)?;
+        let followed = self.read(|followed| followed.clone())?;
         Ok(Diffs { host, followed, is_first: true, pause: Pause::default(), has_failed: false })
     }
 
-    fn read<R>(&self, work: impl FnOnce(&Followed) -> R) -> Result<R, Error> {
+    fn read<R>(&self, work: impl FnOnce(&mut Followed) -> R) -> Result<R, Error> {
         let mut followed = match self.host.check_process() {
             Ok(()) => self.followed.lock().map_err(|_| Error::Panicked)?,
             // A forked child must not block: a lock held during the fork is never released.
             Err(error) => self.followed.try_lock().map_err(|_| error)?,
         };
-        followed.update(&self.host)?;
-        Ok(work(&followed))
+        followed.catch_up(&self.host)?;
+        Ok(work(&mut followed))
     }
 }
 
@@ -151,8 +172,18 @@ pub struct Diffs {
 }
 
 impl Diffs {
+    /// Returns a handle for an event loop. Unlike that of [`Host::news`], it is signalled only when
+    /// this reader may have something to read.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::news`].
+    pub fn news(&mut self) -> Result<News, Error> {
+        self.pause.new_news(&self.host)
+    }
+
     /// Returns the next difference, or `None` if there is none now. An event loop then waits for a
-    /// [`News`](crate::News) of the host, which it has created before this call.
+    /// [`News`] that it has created before this call.
     ///
     /// # Errors
     ///
@@ -160,7 +191,7 @@ impl Diffs {
     pub fn try_next(&mut self) -> Result<Option<Diff>, Error> {
         // Check before reading. Otherwise a write between the read and the close would be missed.
         let open = self.host.check_open();
-        let mut diff = self.followed.update(&self.host)?;
+        let mut diff = self.followed.update(&self.host, self.pause.number(), |_| ())?;
         if std::mem::take(&mut self.is_first) {
             diff = Diff { added: self.followed.entries().collect(), ..Diff::default() };
         }

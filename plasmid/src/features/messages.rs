@@ -8,6 +8,7 @@ use plasmid_core::{Message, ReaderId};
 use crate::error::Error;
 use crate::host::Host;
 use crate::sys::Instant;
+use crate::wait::news::News;
 use crate::wait::pause::Pause;
 
 /// The number of messages that a reader takes from the host at once.
@@ -109,8 +110,18 @@ impl Messages {
         self.page.len()
     }
 
+    /// Returns a handle for an event loop. Unlike that of [`Host::news`], it is signalled only when
+    /// this reader may have something to read.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::news`].
+    pub fn news(&mut self) -> Result<News, Error> {
+        self.pause.new_news(&self.host)
+    }
+
     /// Returns the next message, or `None` if there is none now. An event loop then waits for a
-    /// [`News`](crate::News) of the host, which it has created before this call.
+    /// [`News`] that it has created before this call.
     ///
     /// # Errors
     ///
@@ -129,6 +140,9 @@ impl Messages {
         let is_idle = self.page.len() == 0;
         if is_idle {
             lock.wakeups.arm_readers();
+            if let Some(number) = self.pause.number() {
+                lock.with_interests(|all| all.await_messages(number, self.reader));
+            }
         }
         lock.end_write(writing);
         if is_idle {

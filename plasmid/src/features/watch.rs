@@ -10,6 +10,7 @@ use crate::error::Error;
 use crate::features::changes::Changes;
 use crate::host::Host;
 use crate::sys::Instant;
+use crate::wait::news::News;
 use crate::wait::pause::Pause;
 
 /// The number of changes that a reader buffers. Each can hold a value of a megabyte.
@@ -87,6 +88,7 @@ impl fmt::Debug for WatchItem {
 impl Watch {
     /// Selects only the keys with this prefix. Changes without a key, such as joins, still appear.
     pub fn prefix(self, prefix: impl AsRef<[u8]>) -> Self {
+        self.forget_sleep();
         Watch { prefix: prefix.as_ref().to_vec(), ..self }
     }
 
@@ -97,7 +99,17 @@ impl Watch {
 
     /// Continues from the [`cursor`](Watch::cursor) of an earlier iterator of this host.
     pub fn resume(self, cursor: impl AsRef<[u8]>) -> Self {
+        self.forget_sleep();
         Watch { cursor: Some(cursor.as_ref().to_vec()), page: None, ..self }
+    }
+
+    /// Makes the next read start at the reader's own cursor.
+    fn forget_sleep(&self) {
+        if let Some(reader) = self.pause.number()
+            && !self.host.is_inherited()
+        {
+            self.host.lock().with_interests(|all| all.rise(reader));
+        }
     }
 
     /// The position to [`resume`](Watch::resume) from. It lags behind the last change that was
@@ -112,8 +124,18 @@ impl Watch {
         self.page.as_ref().map_or(0, |page| page.len() - self.position)
     }
 
+    /// Returns a handle for an event loop. Unlike that of [`Host::news`], it is signalled only when
+    /// this reader may have something to read.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::news`].
+    pub fn news(&mut self) -> Result<News, Error> {
+        self.pause.new_news(&self.host)
+    }
+
     /// Returns the next change, or `None` if there is none now. An event loop then waits for a
-    /// [`News`](crate::News) of the host, which it has created before this call.
+    /// [`News`] that it has created before this call.
     ///
     /// # Errors
     ///
@@ -135,8 +157,7 @@ impl Watch {
         }
         // Check for a close before reading. Otherwise a last write just before it could be missed.
         let open = self.host.check_open();
-        let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
-        let page = self.host.next_changes(self.cursor.as_deref(), PAGE_SIZE, filter)?;
+        let page = self.page_at_cursor()?;
         if page.is_empty() {
             self.cursor = Some(page.cursor);
             return open;
@@ -144,6 +165,24 @@ impl Watch {
         self.page = Some(Arc::new(page));
         self.position = 0;
         Ok(())
+    }
+
+    fn page_at_cursor(&self) -> Result<Changes, Error> {
+        let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
+        self.host.next_changes_for(self.pause.number(), self.cursor.as_deref(), PAGE_SIZE, filter)
+    }
+
+    /// Returns the next changes, or none. A binding calls this instead of
+    /// [`try_next`](Watch::try_next), and finds out by itself whether the host is closed.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::changes`].
+    #[doc(hidden)]
+    pub fn next_page(&mut self) -> Result<Changes, Error> {
+        let page = self.page_at_cursor()?;
+        self.cursor = Some(page.cursor.clone());
+        Ok(page)
     }
 
     /// Waits up to `timeout` for the next change.

@@ -10,6 +10,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::sys::{EndedPipe, HAS_PIPES, Pipe, Sleep};
 use crate::wait::deadline::WaitDeadline;
+use crate::wake::interests::{Interests, Number};
 use crate::wake::signal::Signal;
 use crate::wake::wakeups::SiblingWrites as _;
 
@@ -48,16 +49,7 @@ impl Host {
     /// [`Error::Forked`] and [`Error::Panicked`]. [`Error::Descriptors`] if the process has too
     /// many open files.
     pub fn news(&self) -> Result<News, Error> {
-        self.check_process()?;
-        // Fail early if the lock is poisoned.
-        self.read(|_| ())?;
-        Ok(News {
-            host: self.clone(),
-            stand_in: self.share_stand_in()?,
-            signal: self.lock().wakeups.add_reader(),
-            end: OnceLock::new(),
-            is_polled: AtomicBool::new(false),
-        })
+        News::new(self, None)
     }
 
     fn share_stand_in(&self) -> Result<Arc<EndedPipe>, Error> {
@@ -71,22 +63,49 @@ impl Host {
     }
 }
 
+/// The place of a selective reader among those of its host. It lasts as long as the reader, or any
+/// of its handles.
+#[derive(Debug)]
+pub(crate) struct Interest {
+    host: Host,
+    pub(super) number: Number,
+}
+
+impl Interest {
+    pub(super) fn new(host: &Host) -> Arc<Self> {
+        let number = host.lock().with_interests(Interests::add);
+        Arc::new(Interest { host: host.clone(), number })
+    }
+}
+
+impl Drop for Interest {
+    fn drop(&mut self) {
+        if !self.host.is_inherited() {
+            self.host.lock().with_interests(|all| all.remove(self.number));
+        }
+    }
+}
+
 /// A handle for waiting until a host changes, returned by [`Host::news`].
 ///
 /// A `News` starts out signalled. It is signalled again at the first change, local or remote, after
 /// [`Host::changes`] has returned a page without [`more`](crate::Changes::more). Spurious wakeups
 /// are possible. A node also signals it for each event and each step towards readiness, so an event
-/// loop needs no other descriptor.
+/// loop needs no other descriptor. The handle of a reader, such as [`Watch::news`], is signalled
+/// only for that reader.
 ///
 /// A thread calls [`wait`](News::wait), and a task calls [`wait_async`](News::wait_async). Each
 /// waiting thread or task needs its own `News`.
 ///
 /// On Unix, an event loop can also poll its file descriptor, which `descriptor` or `AsFd` opens.
 /// When the descriptor is readable, first drain it, which never blocks, and then read the changes.
+///
+/// [`Watch::news`]: crate::Watch::news
 #[derive(Debug)]
 pub struct News {
     host: Host,
     signal: Arc<Signal>,
+    interest: Option<Arc<Interest>>,
     /// What `as_fd` returns if it cannot open a pipe. All handles of the host share it.
     #[allow(dead_code, reason = "only Unix has `as_fd`")]
     stand_in: Arc<EndedPipe>,
@@ -98,6 +117,34 @@ pub struct News {
 }
 
 impl News {
+    pub(super) fn new(host: &Host, interest: Option<Arc<Interest>>) -> Result<News, Error> {
+        host.check_process()?;
+        // Fail early if the lock is poisoned.
+        host.read(|_| ())?;
+        let stand_in = host.share_stand_in()?;
+        let lock = host.lock();
+        let signal = match &interest {
+            None => lock.wakeups.add_reader(),
+            Some(interest) => {
+                let signal = lock.wakeups.add_selective_reader();
+                lock.with_interests(|all| all.add_signal(interest.number, &signal));
+                signal
+            }
+        };
+        let (end, is_polled) = Default::default();
+        Ok(News { host: host.clone(), signal, interest, stand_in, end, is_polled })
+    }
+
+    /// Returns a new handle for the same changes.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::news`].
+    #[doc(hidden)]
+    pub fn another(&self) -> Result<News, Error> {
+        News::new(&self.host, self.interest.clone())
+    }
+
     /// Waits until this handle is signalled, and resets it. Returns `false` on timeout. A `timeout`
     /// of `None` waits forever.
     ///

@@ -6,6 +6,9 @@
 //! the signals of all. Both steps happen under the host's lock. So each change is either read, or
 //! finds the readers armed. A node's thread learns of local writes in the same way.
 //!
+//! A *selective* reader waits only for some changes. It stays armed until one of those comes, and
+//! `interests.rs` then finds its signal.
+//!
 //! # A write of a sibling
 //!
 //! *Siblings* are the other nodes of the machine. They write to shared memory, and ring a *bell* if
@@ -104,9 +107,12 @@ pub(crate) struct Due {
 pub(crate) struct Wakeups {
     /// Whether the next change wakes the readers. While it does not, a write needs no system call.
     are_readers_armed: AtomicBool,
+    /// Whether any selective reader is armed.
+    are_some_armed: AtomicBool,
     /// Whether the next local write wakes the node's thread.
     is_node_armed: AtomicBool,
     readers: Mutex<Audience>,
+    selective_readers: Mutex<Audience>,
     /// The threads that wait for confirmations.
     confirmations: Mutex<Audience>,
     node: Mutex<Option<Weak<dyn NodeWaker>>>,
@@ -119,6 +125,20 @@ impl Wakeups {
     /// and [`delegate`](Wakeups::delegate).
     pub(crate) fn arm_readers(&self) {
         self.are_readers_armed.store(true, Relaxed);
+    }
+
+    /// Like [`arm_readers`](Wakeups::arm_readers), for the selective readers.
+    pub(crate) fn set_some_armed(&self, are_armed: bool) {
+        self.are_some_armed.store(are_armed, Relaxed);
+    }
+
+    #[inline]
+    pub(crate) fn are_some_armed(&self) -> bool {
+        self.are_some_armed.load(Relaxed)
+    }
+
+    fn is_any_armed(&self) -> bool {
+        self.are_readers_armed.load(Relaxed) || self.are_some_armed()
     }
 
     /// Call this under the host's write lock, after a change.
@@ -139,8 +159,18 @@ impl Wakeups {
         }
     }
 
+    /// Wakes the readers that are not selective.
     pub(crate) fn wake_readers(&self) {
         locked(&self.readers).wake();
+    }
+
+    /// Wakes some selective readers, and then the others. So an event loop can learn of all its
+    /// readers through one descriptor.
+    pub(crate) fn wake_some(&self, signals: &[Arc<Signal>]) {
+        if !signals.is_empty() {
+            signals.iter().for_each(|signal| signal.set());
+            self.wake_readers();
+        }
     }
 
     /// A peer has confirmed something. An event loop waits for that as a reader.
@@ -151,6 +181,7 @@ impl Wakeups {
 
     pub(crate) fn wake_all(&self) {
         self.wake_node();
+        locked(&self.selective_readers).wake();
         self.on_confirmation();
     }
 }
@@ -160,6 +191,13 @@ impl Wakeups {
     /// Returns the signal of a new reader. It is set, so that the reader reads the present state.
     pub(crate) fn add_reader(&self) -> Arc<Signal> {
         let signal = locked(&self.readers).add();
+        signal.set();
+        signal
+    }
+
+    /// Like [`add_reader`](Wakeups::add_reader), for a selective one.
+    pub(crate) fn add_selective_reader(&self) -> Arc<Signal> {
+        let signal = locked(&self.selective_readers).add();
         signal.set();
         signal
     }
@@ -193,7 +231,7 @@ impl Wakeups {
     /// Nobody listens while the readers are not armed. Each write would wake that thread in vain.
     fn become_listener(&self) -> bool {
         let mut watch = locked(&self.watch);
-        if watch.has_listener || !self.are_readers_armed.load(Relaxed) {
+        if watch.has_listener || !self.is_any_armed() {
             return false;
         }
         watch.has_listener = true;
@@ -233,7 +271,7 @@ impl Wakeups {
     }
 
     fn is_node_needed(&self, watch: &BellWatch) -> bool {
-        watch.dependents > 0 && self.are_readers_armed.load(Relaxed)
+        watch.dependents > 0 && self.is_any_armed()
     }
 }
 

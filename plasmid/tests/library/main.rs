@@ -9,6 +9,7 @@ mod news;
 mod open_files;
 mod operating;
 mod push;
+mod selective;
 mod threads;
 mod wait_seen;
 mod warnings;

@@ -5,7 +5,7 @@ from typing import Generic
 
 from ._arguments import seconds
 from ._change import Change, T
-from ._native import Host, _News, _Watch
+from ._native import Host, _Watch
 from ._reader import _Reader
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
@@ -49,7 +49,7 @@ class Changes(_Reader[Change[T]], Generic[T]):
     ) -> None:
         self._prefix, self._participant = prefix, participant
         self._watch: _Watch[T] = _Watch(host, cursor, prefix, participant)
-        super().__init__(_News(host), seconds("timeout", timeout))
+        super().__init__(self._watch.news(), seconds("timeout", timeout))
         self.cursor = cursor
 
     def __repr__(self) -> str:

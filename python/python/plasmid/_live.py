@@ -91,7 +91,7 @@ class Live(Mapping[K, T]):
         return iter(self.copy())
 
     def __len__(self) -> int:
-        return len(self.copy())
+        return len(self._live)
 
     def __repr__(self) -> str:
         try:

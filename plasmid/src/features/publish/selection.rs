@@ -45,7 +45,7 @@ impl Selection {
         let is_whole = self.view.is_none();
         let view = self.view.get_or_insert_with(|| Followed::new(ViewScope::Running, &self.prefix));
         let mut written = Vec::new();
-        let Diff { added, changed, removed } = view.update_with(host, |change| {
+        let Diff { added, changed, removed } = view.update(host, None, |change| {
             let Origin { participant, version, .. } = change.origin();
             if let Some(key) = change.key() {
                 written.push(((participant.to_vec(), version), key.into()));
