@@ -29,7 +29,7 @@ pub(crate) fn run(sizes: &str, update: bool) -> Result<(), Box<dyn Error>> {
     for (name, value) in figures {
         let before = *baseline.get(&name).ok_or(format!("{name:?} is not in {BASELINE}"))?;
         let percent = (value as f64 / before as f64 - 1.0) * 100.0;
-        println!("{value:>10} {name:30} {percent:+6.1} %");
+        println!("{value:>10} {name:42} {percent:+6.1} %");
         if value > before + before / 10 {
             risen.push(name);
         }

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 mod check;
 mod delivery;
 mod error;
+mod growth;
 mod hosts;
 mod input;
 mod membership;

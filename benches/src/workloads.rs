@@ -5,6 +5,7 @@ use std::hint::black_box;
 use plasmid_core::wire::Message;
 use plasmid_core::{Error, Host};
 
+use crate::growth;
 use crate::hosts::{BUDGET, answer, config, entry_count, host, owner, preload, process, round};
 use crate::input::{VALUE, Values, id, key};
 
@@ -12,10 +13,10 @@ const KEYS: usize = 10_000;
 const SETS: usize = 100_000;
 const DELTAS: usize = 21;
 
-type Done = Result<(), Error>;
+type Done = crate::error::Result<()>;
 type Workload = (&'static str, fn() -> Done);
 
-pub(crate) const ALL: [Workload; 7] = [
+pub(crate) const ALL: [Workload; 13] = [
     ("set on", || own_sets(true)),
     ("set off", || own_sets(false)),
     ("set shared", shared_sets),
@@ -23,16 +24,22 @@ pub(crate) const ALL: [Workload; 7] = [
     ("delta encode", || deltas(Step::Encode)),
     ("delta decode", || deltas(Step::Decode)),
     ("delta apply", || deltas(Step::Apply)),
+    ("count keys", growth::count_keys),
+    ("list a prefix", growth::list_prefix),
+    ("wake one reader", growth::wake_one_reader),
+    ("expire totals", growth::expire_totals),
+    ("delete with a full ledger", growth::delete_with_full_ledger),
+    ("fetch totals", growth::fetch_totals),
 ];
 
-pub(crate) fn run(name: &str) -> crate::error::Result<()> {
+pub(crate) fn run(name: &str) -> Done {
     let (_, work) = ALL.iter().find(|one| one.0 == name).ok_or("unknown workload")?;
-    Ok(work()?)
+    work()
 }
 
 /// This function is never inlined, so that callgrind can restrict its count to it.
 #[inline(never)]
-fn counted<T>(work: impl FnOnce() -> T) -> T {
+pub(crate) fn counted<T>(work: impl FnOnce() -> T) -> T {
     black_box(work())
 }
 
@@ -54,7 +61,8 @@ fn sets(mut set: impl FnMut(&[u8], &[u8]) -> Result<u64, Error>) -> Done {
     let (keys, mut values) = (Vec::from_iter((0..KEYS).map(key)), Values::of(0));
     let values = Vec::from_iter((0..SETS).map(|_| values.next(VALUE)));
     let mut sets = keys.iter().cycle().zip(&values);
-    counted(|| sets.try_for_each(|(key, value)| set(key.as_bytes(), value.as_bytes()).map(drop)))
+    counted(|| sets.try_for_each(|(key, value)| set(key.as_bytes(), value.as_bytes()).map(drop)))?;
+    Ok(())
 }
 
 fn cold_sync() -> Done {
