@@ -1,6 +1,6 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
-benchmarks := delivery places messages totals keys node chitchat gossip paper size
+benchmarks := delivery places messages totals keys calls node chitchat gossip paper size
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program := target/release/bench
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -45,6 +45,10 @@ bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \
 		benches/peers/c/keys.cpp $(bench-link)
 	$(PYTHON) benches/keys.py target/bench/keys $(PARTS)
+
+# PARTS="python go" runs only these languages.
+bench/calls: bench/program command bench/library bench/extension $(if $(NODE),js)
+	$(isolated) $(BIN)/python benches/calls.py $(PARTS)
 
 bench/messages: target/bench/messages bench/extension $(VENV)/benched
 	$(BIN)/python benches/pubsub.py $< $(PARTS)
