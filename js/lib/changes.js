@@ -100,7 +100,7 @@ function readPage(handle, { cursor, prefix, participant }, limit) {
  */
 function decodePage(handle, [cells, cursor]) {
   const changes = []
-  for (let at = 0; at < cells.length; ) {
+  for (let at = 0; at < cells.length;) {
     const [kind, participant, key, value] = [cells[at++], cells[at++], cells[at++], cells[at++]]
     const [version, generation, shared] = [cells[at++], cells[at++], cells[at++]]
     if (kind === 'set') {

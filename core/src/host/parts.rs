@@ -77,13 +77,16 @@ impl Host {
     /// Collects the data that the answer to a message needs, and that is not in the host's view.
     pub(super) fn applied(&mut self, cx: Context, message: &Message<'_>) -> Applied {
         let Data { state, sinks } = &self.data;
+        let is_visitor = visitors::has_prefix(message.sender.id);
         let source = || Source { host: cx.peer, is_push: Extensions::has_push(message) };
         Applied {
             cx,
             source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
-            usage: visitors::has_prefix(message.sender.id)
-                .then(|| state.shared_map.usage(state.shared()))
-                .unwrap_or_default(),
+            usage: if is_visitor {
+                state.shared_map.usage(state.shared())
+            } else {
+                Default::default()
+            },
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, cx.seed),
             deadlines: Extensions::deadlines(message).unwrap_or_default(),
