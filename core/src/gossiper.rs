@@ -772,6 +772,11 @@ impl Gossiper {
             self.calls.retain(|call| detector::is_needed(&self.members, call));
             new_calls.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
         }
+        // Brief rounds pass no signs of life on. Only a member that has failed is evicted.
+        if is_round_due && host.silence.needs_signs() {
+            let mut copies = host.data.state.copies_mut();
+            self.members.live().iter().for_each(|member| copies.excuse_silence(*member));
+        }
         self.confirmations.retain(|member| self.calls.is_confirming(member));
         self.detector.publish(host);
     }

@@ -509,6 +509,15 @@ impl CopiesMut<'_> {
             copy.extras.change(|extras| extras.evidence = Some(evidence));
         }
     }
+
+    /// Makes the silence of a participant count from now on, without a claim that it was heard.
+    pub(crate) fn excuse_silence(&mut self, short: ShortId) {
+        let evidence = self.other(short).and_then(|copy| copy.extras.evidence);
+        if let (Some(mut evidence), Some(now)) = (evidence, self.env().now_ms()) {
+            evidence.since = now;
+            self.set_evidence(short, evidence);
+        }
+    }
 }
 
 // The copy of the host's own participant.

@@ -70,11 +70,11 @@ impl Silence {
             if copy.extras.evidence.is_none() {
                 unknown.push(short);
             }
-            let last = evidence.heard_at.unwrap_or(evidence.since).max(self.awake_since);
-            let silence = now_ms - last;
+            let heard_at = evidence.heard_at.unwrap_or(evidence.since).max(self.awake_since);
+            let silence = now_ms - heard_at.max(evidence.since);
             present += 1;
             let is_alive = copy.extras.member_state == MemberState::Alive;
-            self.needs_signs |= is_alive && silence > after / 8;
+            self.needs_signs |= is_alive && now_ms - heard_at > after / 8;
             let is_stopped = copy.extras.member_state == MemberState::Stopped;
             quiet += u64::from(silence > after / 2 && !is_stopped);
             let after = if is_stopped { after.saturating_mul(STOPPED_FACTOR) } else { after };

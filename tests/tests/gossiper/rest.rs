@@ -181,6 +181,18 @@ fn come_to_rest_with_few_links(seed: u64) {
     net.until(2 * VERDICT_MS, |it| it.host.others_alive() + 1 == count).expect("a return");
 }
 
+#[test]
+fn a_member_that_evicts_sooner_than_the_others_evicts_no_live_one() {
+    let mut net = cluster(1, 40);
+    join(&mut net, |it| it.evict_after = Some(Duration::from_secs(60)));
+    net.run(30_000);
+    let generations =
+        |net: &Cluster| Vec::from_iter(net.processes.iter().map(|it| it.host.view().generation()));
+    let first = generations(&net);
+    net.run(900_000);
+    assert_eq!(generations(&net), first);
+}
+
 /// They hear of each other only through their server, and brief rounds have no signs of life.
 #[test]
 fn idle_devices_do_not_evict_each_other() {
