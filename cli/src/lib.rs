@@ -103,13 +103,12 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             watch::run(out, || Visit::join(settings()?, timeout, NodeBuilder::visitor), &args)
         }
         Command::Broadcast(message) => {
-            let confirmed = messages::send(messages::join(settings()?, timeout)?, None, &message)?;
+            let confirmed = messages::send(settings()?, timeout, None, &message)?;
             write::report(out, "Sent", confirmed)
         }
         Command::Send { member, message } => {
-            let visit = messages::join(settings()?, timeout)?;
             let id = member.as_encoded_bytes();
-            write::report(out, "Sent", messages::send(visit, Some(id), &message)?)
+            write::report(out, "Sent", messages::send(settings()?, timeout, Some(id), &message)?)
         }
         Command::Messages { prefix } => {
             let visit = Visit::join(settings()?, timeout, NodeBuilder::visitor)?;

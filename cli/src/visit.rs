@@ -10,10 +10,12 @@ use crate::output::tell;
 use crate::progress::Progress;
 use crate::text::quoted;
 
+pub(crate) const MAX_VALUE_BYTES: u64 = 256 << 20;
+
 /// The highest limits. With them, the visitor accepts whatever the members hold.
 const LIMITS: [(&str, u64); 10] = [
     ("key_bytes", 65_535),
-    ("value_bytes", 256 << 20),
+    ("value_bytes", MAX_VALUE_BYTES),
     ("message_bytes", 256 << 20),
     ("participants", u32::MAX as u64),
     ("keys_per_participant", i32::MAX as u64),

@@ -11,7 +11,7 @@ pub(crate) mod waiters;
 use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Host, MemberState, Status};
+use plasmid_core::{Host, MemberState, Participant, Status};
 
 /// When the table has this many more peers than the host knows, it drops the non-members.
 const MAX_PEERS: usize = 1024;
@@ -113,7 +113,7 @@ impl Receipts {
         host: &Host,
         (peer, generation): (&[u8], u64),
     ) -> Option<&mut Receipt> {
-        if host.id() == peer || host.is_visitor(peer) {
+        if host.id() == peer || is_visitor(peer) {
             return None;
         }
         let receipt = self.entry(host, peer);
@@ -233,10 +233,17 @@ fn machine_of<'a>(host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
 
 /// Whether the peer still runs in this generation, as far as the host knows. One that has left or
 /// stopped may not have passed the state on. A peer that has never written has no map, and counts
-/// as running unless it is a *visitor*: a client that never becomes a member.
+/// as running.
 pub(crate) fn stays(host: &Host, peer: &[u8], generation: u64) -> bool {
-    let Some(member) = host.participant(peer) else { return !host.is_visitor(peer) };
-    member.status() == Status::Present
-        && member.member_state() != MemberState::Stopped
-        && member.generation() <= generation
+    let runs = |member: Participant<'_>| {
+        member.status() == Status::Present
+            && member.member_state() != MemberState::Stopped
+            && member.generation() <= generation
+    };
+    !is_visitor(peer) && host.participant(peer).is_none_or(runs)
+}
+
+/// A *visitor* is a short command. It holds only some keys, also if it has a map to send a message.
+pub(crate) fn is_visitor(peer: &[u8]) -> bool {
+    peer.starts_with(Host::VISITOR_PREFIX)
 }

@@ -9,31 +9,36 @@ use crate::args::Outgoing;
 use crate::commands::write::read_value;
 use crate::confirm::{Writes, confirm};
 use crate::failure::{Code, Failure, Result};
-use crate::limits::Bounds;
+use crate::limits::{Bound, Bounds};
 use crate::output::Output;
 use crate::text::{self, quoted};
-use crate::visit::Visit;
+use crate::visit::{MAX_VALUE_BYTES, Visit};
 
 /// The bytes that a message takes beside its topic and its value.
 const OVERHEAD: usize = 192;
 
-/// Joins as a member that needs no keys. A visitor has no log, and so cannot send.
-pub(crate) fn join(settings: Settings, timeout: Duration) -> Result<Visit> {
-    Visit::join(settings, timeout, |node: NodeBuilder| node.scope(Scope::Key([].into())))
-}
-
 /// Sends a message to one member or to all, and leaves. Returns the number of members that have it.
-pub(crate) fn send(visit: Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usize> {
-    let result = post(&visit, member, message);
+pub(crate) fn send(
+    settings: Settings,
+    timeout: Duration,
+    member: Option<&[u8]>,
+    message: &Outgoing,
+) -> Result<usize> {
+    // Read first, so that the command is a member for a moment only.
+    let rule = format!("the limit value_bytes is at most {MAX_VALUE_BYTES}");
+    let value = read_value(&message.value, &Bound { max: MAX_VALUE_BYTES, rule })?;
+    // Join as a member that needs no keys. A visitor has no log, and so cannot send.
+    let no_keys = |node: NodeBuilder| node.scope(Scope::Key([].into()));
+    let visit = Visit::join(settings, timeout, no_keys)?;
+    let result = post(&visit, member, message, value);
     visit.end();
     result
 }
 
-fn post(visit: &Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usize> {
+fn post(visit: &Visit, member: Option<&[u8]>, message: &Outgoing, value: Vec<u8>) -> Result<usize> {
     let host = visit.host();
     let limit = Bounds::of(visit)?.value_bytes;
     let topic = message.topic.as_encoded_bytes();
-    let value = read_value(&message.value, &limit)?;
     let len = topic.len() + value.len() + OVERHEAD;
     if len as u64 > limit.max {
         return Err(Failure::usage(format!("the message needs {len} bytes, but {}", limit.rule)));

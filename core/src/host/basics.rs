@@ -22,6 +22,7 @@ use crate::seal::Secret;
 use crate::state::State;
 use crate::state::view::View;
 use crate::totals::Totals;
+use crate::visitors;
 use crate::warnings::checks::Checks;
 use crate::warnings::queue::WarningQueue;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
@@ -112,8 +113,10 @@ impl Host {
     }
 
     /// The number of other participants that are present, and not marked as failed or stopped.
+    /// A command that sends a message does not count.
     pub fn others_alive(&self) -> usize {
-        self.data.state.copies.others().filter(|(_, copy)| copy.is_running()).count()
+        let others = self.data.state.copies.others();
+        others.filter(|(_, copy)| copy.is_running() && !visitors::has_prefix(&copy.id)).count()
     }
 
     /// The size limit (budget) that the last answer would have needed to contain its largest update

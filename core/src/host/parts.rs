@@ -235,7 +235,7 @@ fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Wa
 fn standing(view: &View, sender: &Sender<'_>) -> Standing {
     if *sender.id == *view.id() || view.env.is_too_far_ahead(sender.generation) {
         Standing::Doubtful
-    } else if visitors::is_visitor(view, sender.id) {
+    } else if visitors::has_prefix(sender.id) {
         Standing::Passing
     } else {
         Standing::Member

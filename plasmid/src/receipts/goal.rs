@@ -8,8 +8,8 @@ use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, Status};
 
-use crate::receipts::Receipts;
 use crate::receipts::quorum::{Peers, Quorum};
+use crate::receipts::{Receipts, is_visitor};
 
 /// The number of peers that a wait needs by default.
 const DEFAULT_PEERS: usize = 3;
@@ -205,6 +205,7 @@ impl Goal {
     fn live_members(host: &Host) -> impl Iterator<Item = &[u8]> {
         let all = host.view().participants().into_iter();
         let present = all.filter(|it| it.status() == Status::Present && it.id() != host.id());
-        present.filter(|it| matches!(it.member_state(), Alive | Suspect)).map(|it| it.id())
+        let live = present.filter(|it| matches!(it.member_state(), Alive | Suspect));
+        live.map(|it| it.id()).filter(|id| !is_visitor(id))
     }
 }

@@ -1,5 +1,10 @@
 //! `broadcast`, `send` and `messages`.
 
+use std::time::Duration;
+
+use plasmid::core::internal::Scope;
+use plasmid::{Error, Node, Quorum};
+
 use crate::cluster::{Cluster, PATIENCE, eventually};
 use crate::command::watch::Watcher;
 
@@ -17,6 +22,21 @@ fn each_command_delivers_its_message_and_leaves() {
 
     cluster.run("send nobody topic value").fails(1, "there is no live member 'nobody'");
     cluster.feed("broadcast topic -", &vec![0; 1 << 20]).fails(2, "the limit value_bytes is");
+}
+
+#[test]
+fn a_sender_confirms_nothing_and_is_not_awaited() {
+    let cluster = Cluster::of(1);
+    let host = cluster.host();
+    host.shared().set("key", "value").expect("a write");
+    let sender = Node::builder(&cluster.name).scope(Scope::Key([].into())).start().expect("a node");
+    sender.wait_ready(PATIENCE).expect("an end of the search");
+    eventually("the sender is a member", || cluster.nodes[0].members().expect("a node").len() == 2);
+    for version in [None, Some(host.set("own", "value").expect("a write"))] {
+        let seen = host.wait_seen(version, Some(1), Duration::from_secs(1));
+        assert!(matches!(seen, Err(Error::TimedOut(_))), "{seen:?}");
+    }
+    host.wait_seen_by(None, Quorum::default().all_peers(), PATIENCE).expect("nobody to wait for");
 }
 
 #[test]

@@ -43,6 +43,7 @@ use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::roster::{Roster, RosterEntry};
 use crate::node::engine::times::{CALL_TIME, EAGER_RETRY, GIVE_UP, MAX_BREAK, MAX_SEARCH};
 use crate::node::status::Progress;
+use crate::receipts::is_visitor;
 
 /// The number of connections on which a node asks for a round when peers have settled.
 const SYNC_PEERS: usize = 2;
@@ -341,7 +342,8 @@ impl Search {
             && sender.is_none()
             && !cx.roster.up().any(is_ready_peer);
         let is_open = |it: &&RosterEntry| {
-            it.card.phase != Phase::Searched && (cx.is_linked(it) || !discovery.is_refused_by(it))
+            let may_send = it.card.phase != Phase::Searched && !is_visitor(&it.id);
+            may_send && (cx.is_linked(it) || !discovery.is_refused_by(it))
         };
         let has_searched = |id: &Vec<u8>| {
             let member = cx.roster.with_id(id).filter(|it| cx.is_linked(it));

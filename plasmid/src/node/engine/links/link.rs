@@ -416,11 +416,11 @@ impl Link {
             let tag = self.peer().map(|peer| Tag::of(peer, generation));
             self.process = tag.map(|tag| PeerProcess { generation, tag });
         }
-        if is_new
-            && !self.is_outbound()
+        // A visitor that sends a message becomes a member when its card arrives.
+        if (is_new && !self.is_outbound() || self.is_visitor)
             && let Some(peer) = self.peer()
         {
-            self.is_visitor |= self.end.host.read(|host| host.is_visitor(peer)) == Ok(true);
+            self.is_visitor = self.end.host.read(|host| host.is_visitor(peer)) == Ok(true);
         }
         let reason = |error| match error {
             _ if self.delivery().has_same_id => CloseReason::Refused(plasmid_core::Error::Conflict),
