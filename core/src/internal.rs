@@ -371,6 +371,11 @@ impl Host {
         self.feed.end(&mut self.data.state)
     }
 
+    /// Grows whenever a reader may have something new. A gap among messages needs no change.
+    pub const fn news_count(&self) -> u64 {
+        self.change_count() + self.messages.gap_count()
+    }
+
     /// Returns the readers of messages whose queues have grown since the last call.
     pub fn take_filled_queues(&mut self) -> impl Iterator<Item = ReaderId> + use<> {
         self.messages.take_filled()

@@ -108,6 +108,10 @@ impl Messages {
         self.inbox.queues.close(reader);
     }
 
+    pub(crate) const fn gap_count(&self) -> u64 {
+        self.inbox.queues.gaps
+    }
+
     pub(crate) fn take_filled(&mut self) -> impl Iterator<Item = ReaderId> + use<> {
         self.inbox.queues.take_filled().into_iter()
     }

@@ -106,7 +106,7 @@ impl<'a> Writing<'a> {
     #[inline]
     fn new(host: RwLockWriteGuard<'a, Guarded>) -> Self {
         let members = host.all_member_change_count();
-        Writing { changes: host.change_count(), writes: host.written_count(), members, host }
+        Writing { changes: host.news_count(), writes: host.written_count(), members, host }
     }
 }
 
@@ -226,7 +226,7 @@ impl Lock {
     #[inline(always)]
     pub(crate) fn end_write(&self, writing: Writing<'_>) {
         // In a forked child, a read can expire keys. But the siblings and readers are the parent's.
-        if writing.host.change_count() == writing.changes || self.is_inherited() {
+        if writing.host.news_count() == writing.changes || self.is_inherited() {
             return;
         }
         if self.wakeups.are_some_armed() { self.review(writing) } else { self.announce(writing) }

@@ -67,6 +67,8 @@ pub(super) struct Queues {
     opened: u64,
     /// The queues that have grown since [`take_filled`](Queues::take_filled), and are not empty.
     filled: BTreeSet<ReaderId>,
+    /// The number of calls of [`add_gap`](Queues::add_gap).
+    pub(super) gaps: u64,
 }
 
 impl Queues {
@@ -105,6 +107,7 @@ impl Queues {
 
     /// Adds a gap whatever a reader's prefix is, because the missing messages' topics are unknown.
     pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&ReaderStart) -> Timeliness) {
+        self.gaps += 1;
         for (reader, queue) in &mut self.all {
             if judge(&queue.start) != Timeliness::Old {
                 queue.push_gap(sender);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid::{Batch, Change, Config, Diffs, Host, Limits, MemberState, Messages, News, Watch};
 
-use crate::helpers::host;
+use crate::helpers::{datagram_round, host};
 
 const AT_ONCE: Option<Duration> = Some(Duration::ZERO);
 
@@ -115,4 +115,26 @@ fn a_reader_that_sleeps_through_many_changes_does_not_fall_behind() {
         assert!(matches!(item.change(), Change::Set { key: b"room/new", .. }), "{item:?}");
         assert!(watch.try_next().expect("an open host").is_none());
     }
+}
+
+#[test]
+fn a_gap_without_a_change_signals_its_reader() {
+    let [a, b] = ["a", "b"].map(host);
+    let tick = |second: u64| {
+        for host in [&a, &b] {
+            host.tick_at(Duration::from_secs(1_800_000_000 + second)).expect("a tick");
+        }
+    };
+    let meet = || (0..3).for_each(|_| datagram_round(&a, &b, 60_000).expect("a round"));
+    tick(0);
+    for host in [&a, &b] {
+        host.set("key", "1").expect("a write");
+    }
+    meet();
+    let (mut reader, news) = Reader::new(&a, 2, "");
+    (1..1_000).for_each(tick);
+    reader.drain();
+    news.wait(AT_ONCE).expect("an open host");
+    meet();
+    assert_eq!((news.wait(AT_ONCE), reader.drain()), (Ok(true), 1));
 }
