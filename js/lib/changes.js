@@ -121,24 +121,35 @@ function decodePage(handle, [cells, cursor]) {
  * @extends {Reader<Change<E>>}
  */
 class Changes extends Reader {
-  #selection
+  #position
 
   /**
    * @param {Handle} handle
    * @param {ChangesOptions} options
    */
   constructor(handle, options) {
-    const selection = checkSelection(options)
-    const { cursor, prefix, participant } = selection
-    const watch = native.watch(handle.host, cursor, prefix, participant)
+    const { cursor: start, prefix, participant } = checkSelection(options)
+    const watch = native.watch(handle.host, start, prefix, participant)
+    let cursor = start
+    let isInPage = false
     function* read() {
       const page = decodePage(handle, native.takeChanges(handle.host, watch))
+      isInPage = true
       yield* page.changes
-      selection.cursor = page.cursor
+      cursor = page.cursor
+      isInPage = false
+    }
+    function position() {
+      const latest = isInPage ? null : native.watchCursor(watch)
+      if (latest) cursor = toBuffer(latest)
+      return cursor
     }
     const source = sourceOf(handle, () => native.watchNews(watch))
-    super(source, read, options.signal, () => native.freeWatch(watch))
-    this.#selection = selection
+    super(source, read, options.signal, () => {
+      position()
+      native.freeWatch(watch)
+    })
+    this.#position = position
   }
 
   /**
@@ -146,7 +157,7 @@ class Changes extends Reader {
    * the last changes of this one, but misses none.
    */
   get cursor() {
-    return this.#selection.cursor
+    return this.#position()
   }
 }
 

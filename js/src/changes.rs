@@ -81,6 +81,12 @@ pub fn take_changes(host: Handle<Host>, watch: Handle<Freeable<Watch>>) -> Resul
     Ok(convert(&host, watch.with(Watch::next_page)?))
 }
 
+/// Returns the cursor after the last page, and after the changes that the watch has slept through.
+#[napi(catch_unwind)]
+pub fn watch_cursor(watch: Handle<Freeable<Watch>>) -> Option<Raw> {
+    watch.with(|watch| Ok(watch.latest_cursor())).ok().flatten().map(Raw)
+}
+
 #[napi(catch_unwind)]
 pub fn free_watch(watch: Handle<Freeable<Watch>>) {
     watch.free();

@@ -46,6 +46,17 @@ test('a loop continues from the cursor of an earlier one', async () => {
   assert.equal(seen.size, 202)
 })
 
+test('the cursor of a waiting loop follows the changes of other keys', async () => {
+  const host = hostWith(1)
+  const changes = host.changes({ cursor: host.readChanges().cursor, prefix: 'room/' })
+  const next = changes.next()
+  await new Promise(setImmediate)
+  for (let key = 0; key < 100_000; key += 1) host.shared.set(`other/${key % 1000}`, 'x')
+  await changes.return()
+  await next
+  assert.deepEqual(host.readChanges({ cursor: changes.cursor }).changes, [])
+})
+
 test('a loop can select keys and participants', async () => {
   const host = hostWith(20)
   const keys = []

@@ -87,6 +87,6 @@ impl Watch {
 
     #[getter]
     fn cursor(&self, py: Python<'_>) -> Result<Option<Vec<u8>>, CallError> {
-        self.watch.attached(py, |watch| watch.cursor().map(<[u8]>::to_vec))
+        self.watch.attached(py, |watch| watch.latest_cursor())
     }
 }

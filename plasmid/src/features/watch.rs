@@ -118,6 +118,15 @@ impl Watch {
         self.cursor.as_deref()
     }
 
+    /// Like [`cursor`](Watch::cursor), but after the changes that the watch has slept through.
+    #[doc(hidden)]
+    pub fn latest_cursor(&self) -> Option<Vec<u8>> {
+        let reader = self.pause.number().filter(|_| self.page.is_none());
+        let reader = reader.filter(|_| !self.host.is_inherited());
+        let skip = |reader| self.host.lock().with_interests(|all| all.skip_of(reader));
+        reader.and_then(skip).or_else(|| self.cursor.clone())
+    }
+
     /// The number of changes that are read from the host, but not yielded yet. If it is not 0, the
     /// next call does not touch the host.
     pub fn buffered(&self) -> usize {

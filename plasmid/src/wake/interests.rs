@@ -87,25 +87,33 @@ impl Interests {
         self.reader(number).state = State::AwaitsMessages(queue);
     }
 
-    /// Ends the sleep of a reader. Returns the cursor to which it can skip, if any.
+    /// Returns the cursor to which a reader can skip, if any.
+    pub(crate) fn skip_of(&self, number: Number) -> Option<Vec<u8>> {
+        match &self.readers.get(&number)?.state {
+            State::Woken(cursor) => Some(cursor.clone()),
+            // Until the next review, the reader's own cursor can be the later one.
+            State::AwaitsKeys { reviews, .. } if *reviews < self.reviews => {
+                Some(self.cursor.clone())
+            }
+            _ => None,
+        }
+    }
+
+    /// Ends the sleep of a reader. Returns its [skip](Interests::skip_of).
     pub(crate) fn rise(&mut self, number: Number) -> Option<Vec<u8>> {
+        let skip_to = self.skip_of(number);
         match std::mem::take(&mut self.reader(number).state) {
-            State::Awake => None,
-            State::Woken(cursor) => Some(cursor),
-            State::AwaitsKeys { prefix, reviews } => {
+            State::AwaitsKeys { prefix, .. } => {
                 let numbers = self.by_prefix.get_mut(&prefix)?;
                 numbers.remove(&number);
                 if numbers.is_empty() {
                     self.by_prefix.remove(&prefix);
                 }
-                // Until the next review, the reader's own cursor can be the later one.
-                (reviews < self.reviews).then(|| self.cursor.clone())
             }
-            State::AwaitsMessages(queue) => {
-                self.by_queue.remove(&queue);
-                None
-            }
+            State::AwaitsMessages(queue) => drop(self.by_queue.remove(&queue)),
+            State::Awake | State::Woken(_) => {}
         }
+        skip_to
     }
 
     /// Wakes up the readers that the new changes concern. Returns the signals to set.
