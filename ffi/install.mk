@@ -151,7 +151,8 @@ plasmid_join = $(subst $() ,$(1),$(strip $(2)))
 
 # The installed files refer to each other by relative paths, so the prefix is relocatable. `@UP@` is
 # the relative path from a subdirectory of LIBDIR to PREFIX. On macOS, a program finds the library
-# only through a search path of its own.
+# only through a search path of its own. On Linux, pkg-config adds no search path, because that
+# would end up in packaged and cross-compiled programs too.
 plasmid_up = $(call plasmid_join,/,$(call plasmid_relative,\
 	$(call plasmid_split,$(LIBDIR)/pkgconfig),$(call plasmid_split,$(PREFIX))))
 plasmid_rpath_macho := -Wl,-rpath,$${libdir}

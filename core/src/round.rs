@@ -167,6 +167,9 @@ pub(crate) fn syn(
 ///
 /// Returns `None` if there are none, if they are too large, or if the map was compacted past
 /// `held`. The peer then requests any missing updates in its SynAck.
+///
+/// Only a Syn on a stream has them. In a datagram, a longer Syn would permit a longer answer to a
+/// forged address.
 fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
     let copy = view.own();
     // Below `gc_version`, the peer would also need a list of the versions that survived compaction.

@@ -40,6 +40,10 @@ function openCallback(host, onSignal) {
  * A plain host changes only during calls from JavaScript, so those calls wake the readers directly.
  * A node's host also changes in the node's thread, which signals the change through a pipe.
  * A callback takes the place of the pipe on Windows, and in Bun, whose sockets never read one.
+ *
+ * Only a waiting reader keeps the process alive, so a program that only reads a flag exits by
+ * itself. The pipe also ends `waitReady`, `waitJoined` and `waitSeen`. A blocked thread could not
+ * be aborted, and would keep the host open after its `Worker` has ended.
  */
 class News {
   /** @type {Set<(value?: unknown) => void>} */

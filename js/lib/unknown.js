@@ -1,5 +1,9 @@
 'use strict'
 // Unknown options and events.
+//
+// An unknown option is an error, or the program would run without its secret, its file or its TTL.
+// An unknown event gets only a warning, because programs for the original npm package can have such
+// a listener.
 
 const { argumentError } = require('./errors.js')
 

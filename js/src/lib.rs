@@ -4,6 +4,8 @@
 //! and argument validation are in `../lib/`. The protocol and the networking are in the crate
 //! `plasmid`.
 //!
+//! It exports functions, because the classes of napi-rs add 0.4 µs to each call.
+//!
 //! Some functions borrow the bytes of a `Uint8Array`. No other thread can change those bytes,
 //! because `../lib/arguments.js` first copies any view of a `SharedArrayBuffer`.
 

@@ -1,4 +1,7 @@
 //! What the reports of nodes and gossipers have in common. A report is JSON.
+//!
+//! It is written without `serde_json`. Each binding enables other features of that crate's
+//! dependencies, so each would compile this crate again.
 
 use std::fmt::Write as _;
 use std::time::Duration;

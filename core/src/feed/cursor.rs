@@ -2,7 +2,7 @@
 //!
 //! `Cursor := <version (Byte = 1)> <instance id (U64)> <from (U64, U64)> <to (U64)> <progress (U64,
 //! U64, U64, U64)> <read ahead (U64, U64)> <crc>`. A cursor is valid only for the host that created
-//! it.
+//! it. A restarted host cannot tell which participants it has forgotten since.
 
 use alloc::vec::Vec;
 

@@ -5,6 +5,9 @@
 //! 3. The two are *neighbours*. Each calls the other regularly, and doubts it if it is silent.
 //! 4. A member is *relayed* for a host if a chain of neighbours leads to it from a member that
 //!    answers the host. The host then leaves the calls and the doubts to these neighbours.
+//!
+//! A doubt alone names no relay. A pause or a partition causes doubts too, and each relay costs a
+//! ping a second for good.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

@@ -145,6 +145,8 @@ impl Host {
     /// does not have 1 to 128 bytes, or if the generations are exhausted. [`Error::Store`] if the
     /// host's file has failed or was closed.
     pub fn rename(&mut self, id: &[u8]) -> Result<u64, Error> {
+        // Acknowledgements in flight name no id. The new generation tells them from those for the
+        // new id.
         let generation = self.identity.rename(&mut self.data.writer(), id)?;
         self.pass_on();
         self.messages.on_renamed(&mut self.data);

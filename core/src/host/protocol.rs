@@ -230,6 +230,9 @@ impl View {
 impl Host {
     /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
     /// id conflict or to the eviction of this host.
+    ///
+    /// A new generation appears only in the next message, because a durable host must store it
+    /// first, and an answer never waits for the disk.
     #[doc(hidden)]
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
         // The peer of a read-only exchange is not trusted. The host notes only what it has sent.

@@ -32,7 +32,8 @@ const TWIN_BACKOFF_MS: u64 = 2_000;
 /// processes start within a few milliseconds.
 const MAX_OVERTAKE_GAP: u64 = 1 << 18;
 
-/// The number of consecutive new generations after which the host yields to its twin.
+/// The number of consecutive new generations after which the host yields to its twin. It is above
+/// 0, so that one forged message or a short-lived process stops no writer.
 const MAX_ATTEMPTS: u32 = 3;
 
 /// The minimum time between new generations caused by evictions or wrong copies. It is shorter than
@@ -205,7 +206,8 @@ impl Identity {
     }
 
     /// Handles the eviction of this host in `generation`. A present host returns in a new
-    /// generation. A host that had left accepts the eviction.
+    /// generation. A host that had left accepts the eviction. Otherwise its digest would differ
+    /// from all others for ever.
     fn handle_own_eviction(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>, generation: u64) {
         if writer.own().status == Status::Left {
             writer.change(&OwnChange::Membership {

@@ -5,6 +5,9 @@
 //!
 //! * The sender *cuts* a light round if it has more than a few updates. That round proves nothing.
 //! * The receiver *declines* the rest of a full round. It goes on in the other direction.
+//!
+//! To skip rounds while a backlog is known would not do. News of a backlog takes a round trip, and
+//! a round that starts meanwhile would fetch all of it again.
 
 use alloc::vec::Vec;
 

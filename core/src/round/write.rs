@@ -146,6 +146,9 @@ pub(super) fn write(
 /// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.
 /// If a participant's next update needs more than that, and fits into `max_delta`, its size is
 /// reserved instead.
+///
+/// The other half is for the request. Otherwise a host with many updates to send would never ask
+/// for any.
 fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) -> usize {
     let all = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     let next = missing.iter().map(Missing::next_len).filter(|len| *len <= max_delta).max();

@@ -4,6 +4,10 @@
 //! The section has an *outline*, which is the checksum and the length of the ledger, and perhaps a
 //! *page* of its spans. A host may take a page only if it has all of the sender's values without a
 //! TTL. Otherwise it would take those that it lacks for deleted ones.
+//!
+//! Hosts share their ledgers from the first delete on, long before they forget one. A delete does
+//! not name the value that it has replaced, and all members that know that value can be gone by
+//! then.
 
 use alloc::vec::Vec;
 

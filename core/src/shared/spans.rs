@@ -5,6 +5,9 @@
 //! A full table drops spans, and keeps only their range of versions in an *overflow span*. That is
 //! the span of a made-up key, for one writer or for all. Hosts that exchange their tables end up
 //! with equal ones.
+//!
+//! So only the writers and periods of the dropped spans are in doubt. To doubt every old value
+//! would set aside the live writes of the other side after a partition.
 
 use alloc::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use alloc::vec::Vec;

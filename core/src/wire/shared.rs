@@ -145,6 +145,8 @@ pub(crate) const fn time_of(version: u64) -> u64 {
 
 /// Returns the tie-breaker of a write. If two writes of a key have equal versions, the one with the
 /// greater tie-breaker wins.
+///
+/// It is a hash, and not the writer's id, because two processes can have the same id by mistake.
 pub(crate) fn tie(key: &[u8], entry: &Entry<'_>) -> u64 {
     let stored = stored(entry).unwrap_or_default();
     let stub = SharedValue::read(stored).filter(SharedValue::is_stub);

@@ -53,6 +53,8 @@ function importsOf(compiled) {
  * @returns {Record<string, any>}
  */
 function instantiate(code, reason) {
+  // Compile synchronously. Bundlers cannot put a top-level `await` into a classic worker, or behind
+  // `require`.
   const compiled = new WebAssembly.Module(code)
   /** @type {any} */
   const instance = new WebAssembly.Instance(compiled, importsOf(compiled)).exports

@@ -1,4 +1,7 @@
 //! The time of a tick, and whose clock it comes from.
+//!
+//! A host gets no tick at its creation, because the program may use another time base, in which the
+//! system's time is far in the future.
 
 use std::time::Duration;
 

@@ -4,7 +4,8 @@
 //! tells all peers that lag, and adds it to the lag of the changes that it passes on.
 //!
 //! A node cannot tell whether other machines have failed, or whether it is *cut off* from them. It
-//! assumes the latter if it has lost at least half of all machines at once.
+//! assumes the latter if it has lost at least half of all machines at once. With a lower bar, one
+//! crashed machine would raise `behind_seconds` on all others until its eviction.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -6,7 +6,8 @@
 //! 2. A peer that owes one gets a ping on its newest idle connection, unless a *question* (a ping
 //!    or a round of gossip) is under way on another connection and is not late.
 //! 3. A connection is *late* while an answer takes clearly longer than the peer's recent ones, and
-//!    than this node's [own lag](local) or a backlog of changes explains.
+//!    than this node's [own lag](local) or a backlog of changes explains. A backlog excuses a late
+//!    answer, because a change of the routes drops the changes that wait for the old connection.
 //!
 //! Liveness reads the records to decide who is alive. The layout routes around late connections.
 
