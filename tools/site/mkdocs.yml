@@ -60,7 +60,6 @@ nav:
       - docs/reference/agent.md
       - docs/reference/monitoring.md
       - docs/reference/platforms.md
-      - docs/reference/figures.md
       - docs/reference/glossary.md
       - Security: SECURITY.md
       - Protocol: core/PROTOCOL.md
