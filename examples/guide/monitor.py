@@ -7,5 +7,5 @@ logging.basicConfig()  # the node logs its problems as warnings of the logger "p
 
 with plasmid.Node("shop") as node:
     print(node.metrics())  # for Prometheus
-    print(node.stats()["members_alive"])
+    print(node.counters()["members_alive"])
     print(json.dumps(node.report(), indent=2))

@@ -8,7 +8,7 @@ class Shards {
   explicit Shards(plasmid::Gossiper& gossiper)
       : gossiper_(gossiper), servers_(gossiper.host().live("serving")) {}
 
-  // Call this in each turn of the loop. A member that is not ready would own every shard.
+  // Call this in each pass of the loop. A member that is not ready would own every shard.
   void update() {
     if (!has_started_ && gossiper_.is_ready()) {
       gossiper_.host().set("serving", "yes");
