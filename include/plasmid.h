@@ -1369,7 +1369,7 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
  * nothing.
  *
  * A host that returns with a value whose deletion it has missed hides that value. See "Old state"
- * in docs/reference/keys.md.
+ * in docs/keys.md.
  *
  * `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
  *

@@ -71,7 +71,7 @@ pub unsafe extern "C" fn plasmid_shared_set_expiring(
 /// nothing.
 ///
 /// A host that returns with a value whose deletion it has missed hides that value. See "Old state"
-/// in docs/reference/keys.md.
+/// in docs/keys.md.
 ///
 /// `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
 ///

@@ -46,16 +46,12 @@ nav:
       - JavaScript: js/README.md
       - Go: go/README.md
   - Reference:
+      - docs/reference/guarantees.md
       - docs/reference/options.md
       - docs/reference/network.md
-      - docs/reference/keys.md
-      - docs/reference/messages.md
-      - docs/reference/totals.md
-      - docs/reference/lifecycle.md
       - docs/reference/process.md
       - docs/reference/storage.md
       - docs/reference/transports.md
-      - docs/reference/browsers.md
       - docs/reference/command.md
       - docs/reference/agent.md
       - docs/reference/monitoring.md

@@ -37,7 +37,7 @@ pub(super) fn draw_size(seed: u64) -> usize {
 }
 
 /// The further time that a node needs for `count` members that answer no call. It probes 192 at a
-/// time, as "Member states" in `docs/reference/lifecycle.md` says.
+/// time, as "Member states" in `docs/lifecycle.md` says.
 fn time_for_probes(count: usize) -> Duration {
     let further_batches = count.saturating_sub(1) / 192;
     Duration::from_millis(1_200) * further_batches as u32

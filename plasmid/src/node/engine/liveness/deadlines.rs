@@ -22,7 +22,7 @@
 //! member more time than an earlier one has left. All times start again when it loses its cover,
 //! and that of row 9 when it gains one.
 //!
-//! These times keep the promises in "Member states" of `docs/reference/lifecycle.md`.
+//! These times keep the promises in "Member states" of `docs/lifecycle.md`.
 //!
 //! A covered member can fail too, because a watcher that is frozen, or has a full disk, keeps
 //! listing a dead member on its card.
