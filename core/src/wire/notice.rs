@@ -6,6 +6,10 @@
 //! notice     := <flags (Byte)> <ShortId>*
 //! invitation := <ring (8 bytes)> <door (8 bytes)> <password (8 bytes)>
 //! ```
+//!
+//! The path is not on the card, because cards spread along the tree, and so could not repair it.
+//! Nor is the invitation: a node in the ring needs a connection anyway, for the rounds that bring
+//! what the ring lacks.
 
 use alloc::vec::Vec;
 

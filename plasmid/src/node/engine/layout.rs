@@ -18,10 +18,6 @@
 //!
 //! A node sends each peer a *notice* with its path, and with an *invitation* if the peer may enter
 //! its ring. After each change of the routes, a *round* (a full sync) delivers what was missed.
-//!
-//! The path is not on the card, because cards spread along the tree, and so could not repair it.
-//! Nor is the invitation: a node in the ring needs a connection anyway, for the rounds that bring
-//! what the ring lacks.
 
 mod plan;
 pub(super) mod routes;

@@ -417,9 +417,8 @@ impl Link {
             self.process = tag.map(|tag| PeerProcess { generation, tag });
         }
         // A visitor that sends a message becomes a member when its card arrives.
-        if (is_new && !self.is_outbound() || self.is_visitor)
-            && let Some(peer) = self.peer()
-        {
+        let may_visit = is_new && !self.is_outbound() || self.is_visitor;
+        if may_visit && let Some(peer) = self.peer() {
             self.is_visitor = self.end.host.read(|host| host.is_visitor(peer)) == Ok(true);
         }
         let reason = |error| match error {

@@ -1,11 +1,9 @@
 //! Finds out whether a member's process has ended.
 //!
 //! A killed process closes its connections, and its address then refuses a *call*, an attempt to
-//! connect. Each of these two signs is a [`Loss`]. Any proof of life voids the loss. A connection
-//! is *late* while an answer takes clearly longer than usual, and otherwise *timely*.
-//!
-//! A closed connection counts by itself, because a member behind NAT has no address that could
-//! refuse.
+//! connect. Each sign by itself is a [`Loss`], because a member behind NAT has no address that
+//! could refuse. Any proof of life voids the loss. A connection is *late* while an answer takes
+//! clearly longer than usual, and otherwise *timely*.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
