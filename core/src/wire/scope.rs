@@ -86,6 +86,15 @@ impl Scope {
         }
     }
 
+    /// Whether the scope reveals nothing of any key.
+    pub fn names_no_key(&self) -> bool {
+        match self {
+            Scope::Key(start) | Scope::Prefix(start) => start.is_empty(),
+            Scope::Prefixes(prefixes) => prefixes.iter().all(Vec::is_empty),
+            Scope::Totals => true,
+        }
+    }
+
     /// Whether the key is in the scope.
     pub fn has(&self, key: &[u8]) -> bool {
         match self {

@@ -323,7 +323,7 @@ impl NodeBuilder {
         }
         // The first message names the scope, before the user of its receiver is known.
         if let Some(scope) = scope
-            && trust.admits_all_listeners()
+            && (scope.names_no_key() || trust.admits_all_listeners())
         {
             host.change(|host| host.set_scope(scope))?;
         }
