@@ -97,8 +97,7 @@ fn a_change_of_a_member_and_a_close_signal_all_readers() {
 #[test]
 fn a_reader_that_sleeps_through_many_changes_does_not_fall_behind() {
     for is_woken in [false, true] {
-        let mut limits = Limits::default();
-        limits.change_records = 16;
+        let limits = Limits { change_records: 16, ..Limits::default() };
         let host = Host::new("a", Config { limits, ..Config::default() }).expect("a host");
         host.set("room/old", "1").expect("a write");
         let (Reader::Changes(mut watch), news) = Reader::new(&host, 0, "room/") else { return };
