@@ -49,7 +49,7 @@ pub(crate) fn run(sizes: &str, update: bool) -> Result<(), Box<dyn Error>> {
 fn instructions(workload: &str) -> Result<Option<u64>, Box<dyn Error>> {
     let output = Command::new("valgrind")
         .args(["--tool=callgrind", "--callgrind-out-file=/dev/null"])
-        .arg("--toggle-collect=*workloads::counted*")
+        .arg("--toggle-collect=*counting::counted*")
         .arg(env::current_exe()?)
         .args(["workload", workload])
         .output();

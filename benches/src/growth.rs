@@ -8,10 +8,10 @@ use plasmid_core::internal::Scope;
 use plasmid_core::{Mode, Process};
 use plasmid_tests::kit::stream_round;
 
+use crate::counting::counted;
 use crate::error::Result;
 use crate::hosts::process;
 use crate::input::key;
-use crate::workloads::counted;
 
 const KEYS: usize = 20_000;
 const CALLS: usize = 100;

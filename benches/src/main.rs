@@ -4,6 +4,7 @@ use std::env;
 use std::process::ExitCode;
 
 mod check;
+mod counting;
 mod delivery;
 mod error;
 mod growth;

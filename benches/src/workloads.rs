@@ -5,6 +5,7 @@ use std::hint::black_box;
 use plasmid_core::wire::Message;
 use plasmid_core::{Error, Host};
 
+use crate::counting::counted;
 use crate::growth;
 use crate::hosts::{BUDGET, answer, config, entry_count, host, owner, preload, process, round};
 use crate::input::{VALUE, Values, id, key};
@@ -35,12 +36,6 @@ pub(crate) const ALL: [Workload; 13] = [
 pub(crate) fn run(name: &str) -> Done {
     let (_, work) = ALL.iter().find(|one| one.0 == name).ok_or("unknown workload")?;
     work()
-}
-
-/// This function is never inlined, so that callgrind can restrict its count to it.
-#[inline(never)]
-pub(crate) fn counted<T>(work: impl FnOnce() -> T) -> T {
-    black_box(work())
 }
 
 fn own_sets(history: bool) -> Done {
