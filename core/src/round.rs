@@ -299,7 +299,7 @@ fn note_signs_of_life(
     cx: &Context,
 ) {
     let Sender { short, generation, .. } = message.sender;
-    let complete_copy = own.copies.at(short).filter(|_| cx.is_in_sync());
+    let complete_copy = if cx.is_in_sync() { own.copies.at(short) } else { None };
     let version = complete_copy.map(|copy| copy.max_version);
     own.copies.note_alive(short, generation as u16, 0, version);
     for HeardLine { short, generation, age_ms, version } in message.heard.into_iter().flatten() {

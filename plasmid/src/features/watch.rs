@@ -121,10 +121,14 @@ impl Watch {
     /// Like [`cursor`](Watch::cursor), but after the changes that the watch has slept through.
     #[doc(hidden)]
     pub fn latest_cursor(&self) -> Option<Vec<u8>> {
-        let reader = self.pause.number().filter(|_| self.page.is_none());
-        let reader = reader.filter(|_| !self.host.is_inherited());
-        let skip = |reader| self.host.lock().with_interests(|all| all.skip_of(reader));
-        reader.and_then(skip).or_else(|| self.cursor.clone())
+        if self.page.is_none()
+            && !self.host.is_inherited()
+            && let Some(reader) = self.pause.number()
+            && let Some(skip_to) = self.host.lock().with_interests(|all| all.skip_of(reader))
+        {
+            return Some(skip_to);
+        }
+        self.cursor.clone()
     }
 
     /// The number of changes that are read from the host, but not yielded yet. If it is not 0, the
