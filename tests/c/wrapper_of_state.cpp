@@ -388,7 +388,8 @@ void totals() {
 
 void shared_ttl() {
   plasmid::Host host("a");
-  host.tick();
+  // A time of the program's own stands still between ticks.
+  host.tick(std::chrono::system_clock::time_point(std::chrono::seconds(1700000000)));
   host.shared().set_expiring("sale", "on", std::chrono::minutes(1));
   CHECK(host.shared().ttl("sale") == std::chrono::minutes(1));
   host.shared().set("sale", "on");
