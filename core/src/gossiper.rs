@@ -16,7 +16,7 @@
 //! | [`congestion`] | when an answer counts as lost |
 //! | [`arrival`], [`replies`] | what a message shows, and what its source gets in return |
 //! | [`pulls`] | from which peer to fetch updates next |
-//! | [`catch_up`] | which channels to open, to accept and to close |
+//! | [`channels`] | which channels to open, to accept and to close |
 //! | [`connections`] | which channel sends next |
 //! | [`transfer`], [`session`] | what the rounds on one channel prove |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
@@ -42,7 +42,7 @@ mod call_table;
 mod calls;
 pub(crate) mod card;
 mod cardless;
-mod catch_up;
+mod channels;
 mod clock;
 mod company;
 mod compose;
@@ -84,7 +84,7 @@ use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::attempts::Caller;
 use crate::gossiper::call::{Call, Callee, Purpose};
 use crate::gossiper::calls::Calls;
-use crate::gossiper::catch_up::Channels;
+use crate::gossiper::channels::Channels;
 use crate::gossiper::clock::{CallClock, TICK_MS};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::confirmation::{Confirmations, farewell_ticket};
@@ -157,7 +157,7 @@ pub struct Gossiper {
     detector: Detector,
     seeds: Seeds,
     calls: Calls,
-    pub(crate) catch_up: Channels,
+    pub(crate) channels: Channels,
     pub(crate) confirmations: Confirmations,
     pushes: Pushes,
     repeats: Repeats,
@@ -209,7 +209,7 @@ impl Gossiper {
             detector: Detector::new(host, config.address, &pace),
             seeds,
             calls: Calls::new(pace),
-            catch_up: Channels::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
+            channels: Channels::new(pace, host.data.state.rng.u64(..) ^ host.view().env.nonce),
             confirmations: Confirmations::default(),
             outlet: Outlet::new(pace),
             readiness: Readiness::new(pace),
@@ -328,7 +328,7 @@ impl Gossiper {
             members: &self.members,
             detector: &self.detector,
             seeds: &self.seeds,
-            catch_up: &self.catch_up,
+            channels: &self.channels,
             readiness: &self.readiness,
             freshness: &self.freshness,
             traffic: &self.traffic,
@@ -378,7 +378,7 @@ impl Gossiper {
         }
         for callee in partners::pick(&self.members, &mut self.rng, count, is_open) {
             if let Some(member) = callee.member
-                && !self.catch_up.is_confirming(member)
+                && !self.channels.is_confirming(member)
             {
                 self.confirmations.begin(member, ticket);
                 self.call(callee, Purpose::Confirm);
@@ -398,7 +398,7 @@ impl Gossiper {
         let Some(step) = self.clock.advance(now) else { return };
         if step.ends_pause {
             // The peers have given up their channels to this host, and their calls.
-            self.catch_up.clear();
+            self.channels.clear();
             self.outlet.clear();
         }
         self.now += step.ms;
@@ -431,11 +431,11 @@ impl Gossiper {
     }
 
     fn on_packet(&mut self, host: &mut Host, packet: Packet<'_>, path: Path, len: usize) {
-        let (catch_up, outlet, around) = &mut self.channels(host);
-        let result = catch_up.receive(around, outlet, packet, &path);
+        let (channels, outlet, around) = &mut self.channel_parts(host);
+        let result = channels.receive(around, outlet, packet, &path);
         self.calls.on_packet(len, self.now);
         match result {
-            Ok(Some(TransferOutcome::CaughtUp { started_at, stage, .. })) => {
+            Ok(Some(TransferOutcome::Synced { started_at, stage, .. })) => {
                 self.readiness.on_complete_round(stage, self.now);
                 self.freshness.on_complete_round(started_at);
             }
@@ -462,7 +462,7 @@ impl Gossiper {
     /// prove about the two states, the reply, and the rest of the round.
     fn on_message(&mut self, host: &mut Host, arrival: &ReceivedMessage<'_>, mut terms: Terms) {
         let ReceivedMessage { message, call, .. } = arrival;
-        let is_loading = !self.is_ready() && self.catch_up.is_pull_flowing(self.now);
+        let is_loading = !self.is_ready() && self.channels.is_pull_flowing(self.now);
         match call {
             Some(call) => self.on_answer(host, call, message.sender.short),
             None => self.replier().on_request(host, arrival, is_loading, &mut terms),
@@ -507,17 +507,17 @@ impl Gossiper {
     /// Whether to call the sender of a message for its updates, or for the proof of readiness.
     fn needs_pull(&self, arrival: &ReceivedMessage<'_>, answer: &Answer) -> bool {
         let is_loading = self.readiness.is_loading(self.now);
-        let has_pull = self.calls.is_pulling() || self.catch_up.is_pulling();
+        let has_pull = self.calls.is_pulling() || self.channels.is_pulling();
         arrival.has_more(answer, is_loading)
             || is_loading && arrival.is_ready_members_round() && !has_pull
     }
 
     /// Whether a first round with a seed or a pull is under way.
     fn is_pulling(&self) -> bool {
-        self.calls.is_searching() || self.catch_up.is_pulling()
+        self.calls.is_searching() || self.channels.is_pulling()
     }
 
-    fn channels<'a>(
+    fn channel_parts<'a>(
         &'a mut self,
         host: &'a mut Host,
     ) -> (&'a mut Channels, &'a mut Outlet, Surroundings<'a>) {
@@ -525,11 +525,11 @@ impl Gossiper {
         let has_news = self.waiting.has_news() || self.calls.is_pulling();
         let has_waiting_news = self.is_ready() && has_news;
         let whole_pushes_since = self.pushes.whole_since();
-        let Gossiper { members, catch_up, outlet, readiness, now, .. } = self;
+        let Gossiper { members, channels, outlet, readiness, now, .. } = self;
         let stage = readiness.stage();
         let around =
             Surroundings { host, members, stage, has_waiting_news, whole_pushes_since, now: *now };
-        (catch_up, outlet, around)
+        (channels, outlet, around)
     }
 
     fn replier(&mut self) -> Replier<'_> {
@@ -559,7 +559,7 @@ impl Gossiper {
             self.detector.on_plain_round(message.sender.short);
         }
         let Some(call) = &arrival.call else { return };
-        self.catch_up.on_answer(message.sender, call.callee.trip_ms, self.now);
+        self.channels.on_answer(message.sender, call.callee.trip_ms, self.now);
         if has_gossiper {
             self.members.meet(host.view(), message.sender.short, &call.callee.address, self.now);
         }
@@ -600,7 +600,7 @@ impl Gossiper {
         self.seeds.on_answer(address, peer, self.now);
         if self.detector.on_answer(host, &mut self.members, peer, &call.callee, self.now) {
             self.calls.redirect(peer, address);
-            self.catch_up.redirect(peer, address);
+            self.channels.redirect(peer, address);
         }
         if call.purpose == Purpose::Push {
             self.repeats.on_answer(peer);
@@ -616,7 +616,7 @@ impl Gossiper {
     }
 }
 
-// Catching up.
+// Pulls.
 impl Gossiper {
     /// Opens a channel to the source of an answer, which has got `reply_len` bytes in return.
     fn open(
@@ -639,7 +639,7 @@ impl Gossiper {
             // A pin can hold an older state than the one to confirm. A later pin cannot.
             host.data.state.view.pins.release(member);
         }
-        let has_opened = self.catch_up.open(host, peer, goal, self.repeats.recent(), self.now);
+        let has_opened = self.channels.open(host, peer, goal, self.repeats.recent(), self.now);
         if has_opened {
             self.calls.end_pull(member);
         }
@@ -650,7 +650,7 @@ impl Gossiper {
         Running {
             pace: self.pace,
             calls: &self.calls,
-            catch_up: &self.catch_up,
+            channels: &self.channels,
             is_ready: self.is_ready(),
             now: self.now,
         }
@@ -670,7 +670,7 @@ impl Gossiper {
 
     /// The closed pull may have been the only way for some news, so its peer waits for its turn.
     fn postpone_needless_pull(&mut self, host: &mut Host) {
-        if let Some(peer) = self.catch_up.end_needless_pull(host, &mut self.outlet, self.now)
+        if let Some(peer) = self.channels.end_needless_pull(host, &mut self.outlet, self.now)
             && let Some(callee) = self.members.callee(peer)
         {
             self.waiting.add(callee, 0, true);
@@ -706,7 +706,7 @@ impl Gossiper {
             }
             self.start_rounds(host);
             self.repeat_pushes(&host.data);
-            self.freshness.on_interval(&self.members, self.catch_up.oldest_pull(), self.now);
+            self.freshness.on_interval(&self.members, self.channels.oldest_pull(), self.now);
             self.warn(host);
         }
         if is_round_due || self.now >= self.schedule.watch_due() {
@@ -718,8 +718,8 @@ impl Gossiper {
         self.push(&mut host.data);
         self.caller().send_attempts(host);
         self.postpone_needless_pull(host);
-        let (catch_up, outlet, around) = &mut self.channels(host);
-        catch_up.transmit(around, outlet);
+        let (channels, outlet, around) = &mut self.channel_parts(host);
+        channels.transmit(around, outlet);
         // A relay delays its push until a pull ends, and `transmit` may just have ended one.
         self.push(&mut host.data);
         self.due = self.next_due(host);
@@ -741,7 +741,7 @@ impl Gossiper {
 
     fn next_due(&self, host: &Host) -> u64 {
         let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
-        let channels = self.catch_up.due(self.now + self.outlet.channel_wait_ms());
+        let channels = self.channels.due(self.now + self.outlet.channel_wait_ms());
         let asking = Some(self.confirmations.due());
         let watching = Some(self.schedule.watch_due());
         let judging = self.detector.due(host, &self.members);
@@ -792,13 +792,13 @@ impl Gossiper {
         }
         let ticket = farewell_ticket(host);
         if self.confirmations.has_farewell(host) {
-            self.catch_up.close_after_farewell(host, &mut self.outlet, ticket);
+            self.channels.close_after_farewell(host, &mut self.outlet, ticket);
             return;
         }
         self.ask(ticket, FAREWELLS, |_| true);
         // A pull would fill this host's link, and so delay the answers.
         for member in self.confirmations.asked() {
-            self.catch_up.close_pull(host, &mut self.outlet, member);
+            self.channels.close_pull(host, &mut self.outlet, member);
         }
     }
 
@@ -821,8 +821,8 @@ impl Gossiper {
         let has_found_nobody = has_searched && self.members.live().is_empty();
         self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
         let interval = self.clock.interval();
-        let Gossiper { schedule, members, calls, catch_up, rng, .. } = self;
-        let turn = Turn { interval, is_looking: false, calls, catch_up };
+        let Gossiper { schedule, members, calls, channels, rng, .. } = self;
+        let turn = Turn { interval, is_looking: false, calls, channels };
         for (callee, mut purpose) in schedule.insiders(&turn, members, rng) {
             let Some(member) = callee.member else { continue };
             self.members.check_address(host, member, self.detector.own_card().card());
@@ -832,14 +832,14 @@ impl Gossiper {
             self.call(callee, purpose);
         }
         // Only a call can show that the peer of a stalled channel has failed.
-        for peer in self.catch_up.stalled_peers(self.now) {
+        for peer in self.channels.stalled_peers(self.now) {
             if let Some(callee) = self.members.callee(peer) {
                 self.call(callee, Purpose::Ping);
             }
         }
         let is_looking = has_searched && self.calls.has_room(self.now);
-        let Gossiper { schedule, members, seeds, calls, catch_up, rng, now, .. } = self;
-        let turn = Turn { interval, is_looking, calls, catch_up };
+        let Gossiper { schedule, members, seeds, calls, channels, rng, now, .. } = self;
+        let turn = Turn { interval, is_looking, calls, channels };
         for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
             self.call(callee, purpose);
         }
@@ -847,7 +847,7 @@ impl Gossiper {
 
     fn repeat_pushes(&mut self, data: &Data) {
         let Ok(terms) = data.state.syn_terms(self.pace.budget) else { return };
-        for peer in self.repeats.start_interval(data, self.catch_up.long_busy_peers(self.now)) {
+        for peer in self.repeats.start_interval(data, self.channels.long_busy_peers(self.now)) {
             if let Some(callee) = self.members.callee(peer)
                 && let Some(push) = self.repeats.push(data, peer, &terms)
                 && push.len() <= self.outlet.spare_bytes()
@@ -871,14 +871,14 @@ impl Gossiper {
     fn reserve_round(&mut self, member: ShortId, trip_ms: u64) -> bool {
         // A round would fetch what a pull is bringing.
         self.calls.has_room(self.now)
-            && !self.catch_up.is_long_busy_with(member, self.now)
+            && !self.channels.is_long_busy_with(member, self.now)
             && self.pulls().admit(Some(member), trip_ms)
             && self.members.spend(member, self.pace.budget, self.now)
     }
 
     fn push(&mut self, data: &mut Data) {
         let is_loading_from =
-            |peer| self.catch_up.is_receiving_from(peer) || self.calls.is_pulling_from(peer);
+            |peer| self.channels.is_receiving_from(peer) || self.calls.is_pulling_from(peer);
         let is_relay = self.members.is_own_host_relay();
         if let Some(news) = self.pushes.next(data, &self.pace, self.now, is_relay, is_loading_from)
         {
@@ -894,7 +894,7 @@ impl Gossiper {
             members: &mut self.members,
             detector: &mut self.detector,
             calls: &mut self.calls,
-            catch_up: &self.catch_up,
+            channels: &self.channels,
             confirmations: &mut self.confirmations,
             repeats: &mut self.repeats,
             outlet: &mut self.outlet,

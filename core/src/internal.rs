@@ -690,7 +690,7 @@ impl Gossiper {
 
     /// Whether a channel is bringing the host's state to a member that should confirm it.
     pub fn is_handing_over(&self) -> bool {
-        self.catch_up.is_confirming_any()
+        self.channels.is_confirming_any()
     }
 
     /// Takes the confirmation in the last received datagram.

@@ -1,7 +1,7 @@
 //! A datagram with a message, and what it shows about the state of its sender.
 
 use crate::gossiper::call::{Call, Purpose};
-use crate::gossiper::catch_up::Answerer;
+use crate::gossiper::channels::Answerer;
 use crate::gossiper::connections::Path;
 use crate::gossiper::readiness::has_compared_all;
 use crate::host::steps::Answer;

@@ -7,7 +7,7 @@ use fastrand::Rng;
 
 use crate::gossiper::call::Purpose;
 use crate::gossiper::calls::{Attempt, Calls};
-use crate::gossiper::catch_up::Channels;
+use crate::gossiper::channels::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::confirmation::Confirmations;
 use crate::gossiper::detector::{self, Detector};
@@ -31,7 +31,7 @@ pub(super) struct Caller<'a> {
     pub(super) members: &'a mut Members,
     pub(super) detector: &'a mut Detector,
     pub(super) calls: &'a mut Calls,
-    pub(super) catch_up: &'a Channels,
+    pub(super) channels: &'a Channels,
     pub(super) confirmations: &'a mut Confirmations,
     pub(super) repeats: &'a mut Repeats,
     pub(super) outlet: &'a mut Outlet,
@@ -65,7 +65,7 @@ impl Caller<'_> {
         terms.is_brief = attempt.is_brief;
         terms.accepts_channels = stays(host);
         terms.stream.is_pull = attempt.purpose != Purpose::Confirm
-            && self.catch_up.keeps_updates_from(attempt.callee.member, self.now);
+            && self.channels.keeps_updates_from(attempt.callee.member, self.now);
         let datagram = self.datagram(host, attempt, &terms);
         self.outlet.add(&attempt.callee.address, datagram);
 

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::call::{Call, Callee, Purpose};
 use crate::gossiper::calls::Calls;
-use crate::gossiper::catch_up::Channels;
+use crate::gossiper::channels::Channels;
 use crate::gossiper::config::{Pace, transfer_ms};
 use crate::gossiper::members::Members;
 use crate::round::packing::MAX_AMPLIFICATION;
@@ -50,7 +50,7 @@ pub(super) fn repeat(arrival: &ReceivedMessage<'_>, members: &Members, pace: &Pa
 pub(super) struct Running<'a> {
     pub(super) pace: Pace,
     pub(super) calls: &'a Calls,
-    pub(super) catch_up: &'a Channels,
+    pub(super) channels: &'a Channels,
     pub(super) is_ready: bool,
     pub(super) now: u64,
 }
@@ -74,13 +74,13 @@ impl Running<'_> {
         peer: Option<ShortId>,
         trip_ms: u64,
     ) -> bool {
-        let delays_ms = Vec::from_iter(calls.chain(self.catch_up.pull_delays_ms(self.now)));
+        let delays_ms = Vec::from_iter(calls.chain(self.channels.pull_delays_ms(self.now)));
         let trips = if self.is_ready { SLOW_TRIPS } else { SLOW_TRIPS_WHILE_LOADING };
         // This host's own link delays each pull alike, by a full datagram in each direction.
         let trip_ms = trip_ms + 2 * transfer_ms(self.pace.budget, self.pace.bytes_per_second);
         delays_ms.len() < MAX_PULLS
             && delays_ms.iter().all(|ms| *ms > trips * trip_ms + SLOW_MARGIN_MS)
-            && !peer.is_some_and(|peer| self.catch_up.is_receiving_from(peer))
+            && !peer.is_some_and(|peer| self.channels.is_receiving_from(peer))
     }
 }
 

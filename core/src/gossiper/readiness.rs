@@ -1,8 +1,8 @@
 //! Decides when a host is *ready*: it has the members, the keys and the ledger of its cluster.
 //!
-//! A host becomes ready by catching up with a ready peer. In a new cluster, no peer is ready. So a
+//! A host becomes ready by syncing with a ready peer. In a new cluster, no peer is ready. So a
 //! host whose seeds lead to none waits for a few intervals, in which a running cluster would call
-//! it. It is then ready if it is alone, or has caught up with a peer that has found nobody either.
+//! it. It is then ready if it is alone, or has synced with a peer that has found nobody either.
 //!
 //! A peer that is loading shows that a cluster runs, so the host founds none. A peer that waits for
 //! its seeds may yet find one, so it delays the host too, but for at most half a failure timeout.
@@ -100,7 +100,7 @@ impl Readiness {
         }
     }
 
-    /// Whether it counts to catch up with a peer that is at `stage`.
+    /// Whether it counts to sync with a peer that is at `stage`.
     fn is_source(&self, stage: StartStage, now: u64) -> bool {
         stage == StartStage::Ready || self.ready_peer_until <= now
     }
@@ -157,7 +157,7 @@ impl Readiness {
     /// Decides the stage of a host that is not ready. `has_searched` is whether the seeds have
     /// given their result. `has_maps` is whether the maps have arrived of the members that were
     /// known at some time, which a peer that is behind cannot show. `has_source` is whether there
-    /// is a member to catch up with that already ran at some time.
+    /// is a member to sync with that already ran at some time.
     pub(super) fn update(
         &mut self,
         has_searched: bool,
@@ -169,16 +169,16 @@ impl Readiness {
             self.compared_at.get_or_insert(now);
         }
         // `has_maps` visits all members, so it is asked last.
-        let has_caught_up = || self.compared_at.is_some_and(&has_maps);
+        let has_synced = || self.compared_at.is_some_and(&has_maps);
         // Without any peer, the host would be ready at this time. So it needs no later source.
         let alone_at = self.unsure_at + self.pace.quiet_ms;
         if now < self.ready_peer_until {
-            self.stage = if has_caught_up() { StartStage::Ready } else { StartStage::Loading };
+            self.stage = if has_synced() { StartStage::Ready } else { StartStage::Loading };
             self.unsure_at = now;
         } else if !has_searched {
             self.stage = StartStage::Starting;
             self.unsure_at = now;
-        } else if self.founds_at() <= now && (!has_source(alone_at) || has_caught_up()) {
+        } else if self.founds_at() <= now && (!has_source(alone_at) || has_synced()) {
             self.stage = StartStage::Ready;
         } else {
             self.stage = StartStage::Searched;

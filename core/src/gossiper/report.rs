@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::gossiper::card::Card;
-use crate::gossiper::catch_up::Channels;
+use crate::gossiper::channels::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::connections::Connection;
 use crate::gossiper::detector::Detector;
@@ -79,7 +79,7 @@ pub(crate) struct Reporter<'a> {
     pub(super) members: &'a Members,
     pub(super) detector: &'a Detector,
     pub(super) seeds: &'a Seeds,
-    pub(super) catch_up: &'a Channels,
+    pub(super) channels: &'a Channels,
     pub(super) readiness: &'a Readiness,
     pub(super) freshness: &'a Freshness,
     pub(super) traffic: &'a Traffic,
@@ -125,19 +125,19 @@ impl Reporter<'_> {
             age_ms: self.now - channel.started_at(),
             silence_ms: channel.silence_ms(self.now),
         };
-        self.catch_up.all().map(describe).collect()
+        self.channels.all().map(describe).collect()
     }
 
     pub(crate) fn sample(&self) -> Sample {
         let Traffic { rounds, bytes_in, bytes_out, datagrams_in, datagrams_out } = *self.traffic;
-        let opened = self.catch_up.all().filter(|it| it.transfer.goal().is_some()).count();
+        let opened = self.channels.all().filter(|it| it.transfer.goal().is_some()).count();
         Sample {
             carrier: Carrier::Gossiper,
             host: HostSample::of(self.host),
             verdicts: self.detector.verdicts,
             refuted_reports: self.detector.refuted,
             is_loading: self.readiness.stage() == StartStage::Loading,
-            behind_seconds: self.freshness.behind_ms(self.catch_up.oldest_pull(), self.now) / 1000,
+            behind_seconds: self.freshness.behind_ms(self.channels.oldest_pull(), self.now) / 1000,
             failing_seeds: self.seeds.failing(self.pace, self.now).count() as u64,
             problems: self.problems().len() as u64,
             rounds,
@@ -146,7 +146,7 @@ impl Reporter<'_> {
             datagrams_in,
             datagrams_out,
             channels_opened: opened as u64,
-            channels_accepted: (self.catch_up.all().count() - opened) as u64,
+            channels_accepted: (self.channels.all().count() - opened) as u64,
             ..Sample::default()
         }
     }

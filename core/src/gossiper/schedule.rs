@@ -6,7 +6,7 @@ use fastrand::Rng;
 
 use crate::gossiper::call::{Callee, Purpose};
 use crate::gossiper::calls::Calls;
-use crate::gossiper::catch_up::Channels;
+use crate::gossiper::channels::Channels;
 use crate::gossiper::config::Pace;
 use crate::gossiper::members::Members;
 use crate::gossiper::partners;
@@ -41,7 +41,7 @@ pub(super) struct Turn<'a> {
     /// Whether the host has found no ready member yet, and has room for a further round.
     pub(super) is_looking: bool,
     pub(super) calls: &'a Calls,
-    pub(super) catch_up: &'a Channels,
+    pub(super) channels: &'a Channels,
 }
 
 #[derive(Debug)]
@@ -162,7 +162,7 @@ impl Schedule {
         if count == 1 || turn.is_looking || is_seeds_turn {
             // A round would fetch what a transfer is bringing.
             let is_free =
-                |short| is_in_reach(short) && !turn.catch_up.is_long_busy_with(short, now);
+                |short| is_in_reach(short) && !turn.channels.is_long_busy_with(short, now);
             addresses.extend(seeds.any_working(rng, is_free));
         }
         if (turn.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {

@@ -33,7 +33,7 @@ pub(super) enum Goal {
 pub(super) enum TransferOutcome {
     /// With so many `updates`, the host has got all that the peer had at this `stage`, and at the
     /// time at which the transfer has started.
-    CaughtUp {
+    Synced {
         started_at: u64,
         stage: StartStage,
         updates: usize,
@@ -171,16 +171,16 @@ impl Transfer {
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
     fn judge(&mut self, host: &Host, round: Round, started_at: u64) -> Option<TransferOutcome> {
         let peer = self.session.peer()?;
-        let caught_up =
-            TransferOutcome::CaughtUp { started_at, stage: peer.stage, updates: round.updates };
+        let synced =
+            TransferOutcome::Synced { started_at, stage: peer.stage, updates: round.updates };
         let Role::Initiator { goal, offered, .. } = &mut self.role else {
             // A peer that asks for a confirmation has offered all that it had.
             let has_all = !peer.is_pulling && !round.has_missed && !round.may_lack_spans;
-            return has_all.then_some(caught_up);
+            return has_all.then_some(synced);
         };
         let claim = match *goal {
             Goal::Pull if round.has_missed => return Some(TransferOutcome::Unproven),
-            Goal::Pull => return Some(caught_up),
+            Goal::Pull => return Some(synced),
             Goal::Confirm(claim) => claim,
         };
         if !peer.stays || !host.is_accepted_in(claim.generation) {

@@ -69,7 +69,7 @@ pub struct Live {
 impl Live {
     fn new(host: &Host, scope: ViewScope, prefix: &[u8]) -> Result<Self, Error> {
         let mut followed = Followed::new(scope, prefix);
-        followed.catch_up(host)?;
+        followed.read_all(host)?;
         Ok(Live { host: host.clone(), followed: Arc::new(followed.into()) })
     }
 
@@ -145,7 +145,7 @@ impl Live {
             // A forked child must not block: a lock held during the fork is never released.
             Err(error) => self.followed.try_lock().map_err(|_| error)?,
         };
-        followed.catch_up(&self.host)?;
+        followed.read_all(&self.host)?;
         Ok(work(&mut followed))
     }
 }

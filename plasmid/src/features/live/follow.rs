@@ -87,7 +87,7 @@ impl Followed {
     }
 
     /// Takes in all changes.
-    pub(super) fn catch_up(&mut self, host: &Host) -> Result<(), Error> {
+    pub(super) fn read_all(&mut self, host: &Host) -> Result<(), Error> {
         self.read(host, None, |this, change| this.apply(change))
     }
 

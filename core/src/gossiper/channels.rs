@@ -126,7 +126,7 @@ impl Channels {
             Ok(Some(TransferOutcome::Undecoded { cells, .. })) => {
                 self.cells = self.cells.max(2 * cells)
             }
-            Ok(Some(TransferOutcome::CaughtUp { updates, .. })) if is_over => {
+            Ok(Some(TransferOutcome::Synced { updates, .. })) if is_over => {
                 let needed = (CELLS_PER_UPDATE * updates).min(2 * self.cells);
                 self.cells = self.cells.midpoint(needed).clamp(MIN_CELLS, MAX_CELLS);
             }
