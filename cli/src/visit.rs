@@ -30,7 +30,7 @@ const LIMITS: [(&str, u64); 10] = [
 /// because they may be restarting. A person wants to hear of a wrong secret now.
 const SUSPICION_DELAY: Duration = Duration::from_secs(1);
 
-/// Fewer bytes than this can be idle gossip, and are no progress of a transfer.
+/// Fewer bytes than this can be idle gossip, and are no progress of a download.
 const PROGRESS_BYTES: u64 = 16 << 10;
 
 /// This many bytes can belong to one message or one value, and so bring no change yet.
@@ -154,7 +154,7 @@ impl Visit {
                     if progress.left().is_zero() {
                         return Err(self.cut_off(now.0));
                     }
-                    progress.show(&describe_transfer(now.0));
+                    progress.show(&describe_download(now.0));
                 }
                 Err(Error::TimedOut(cause)) if progress.left().is_zero() => break cause,
                 Err(Error::TimedOut(_)) => progress.show("Joining the cluster"),
@@ -174,7 +174,7 @@ impl Visit {
     }
 
     fn cut_off(&self, bytes: u64) -> Failure {
-        let message = describe_transfer(bytes)
+        let message = describe_download(bytes)
             + ", but the rest has not: their sender has stopped, or --timeout is too short";
         Failure::new(Code::NoCluster, message).with_details(self.node.problems())
     }
@@ -217,6 +217,6 @@ impl Visit {
     }
 }
 
-fn describe_transfer(bytes: u64) -> String {
+fn describe_download(bytes: u64) -> String {
     format!("{} KB of the state have arrived", bytes / 1000)
 }

@@ -75,7 +75,7 @@ impl GossiperConfig {
         let budget = view.syn_terms(self.budget)?.budget + view.env.config.seal_len();
         let usual_interval_ms = if self.interval.is_zero() { 1000 } else { millis(self.interval) };
         Limit::Interval.check(usual_interval_ms, MIN_INTERVAL_MS, DAY_MS)?;
-        let datagram_ms = transfer_ms(budget, self.bytes_per_second);
+        let datagram_ms = transmission_ms(budget, self.bytes_per_second);
         let usual_ms = (10 * usual_interval_ms.max(datagram_ms)).clamp(10_000, MAX_TIMEOUT_MS);
         let timeout_ms = self.failure_timeout.map_or(usual_ms, millis);
         let interval_ms = if self.interval.is_zero() {
@@ -104,7 +104,7 @@ pub(super) fn check_address(address: &[u8]) -> Result<(), Error> {
 }
 
 /// The time that a link needs for `len` bytes. A speed of 0 is no limit.
-pub(super) fn transfer_ms(len: usize, bytes_per_second: u64) -> u64 {
+pub(super) fn transmission_ms(len: usize, bytes_per_second: u64) -> u64 {
     (len as u64 * 1000).checked_div(bytes_per_second).unwrap_or(0)
 }
 

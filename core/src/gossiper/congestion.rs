@@ -1,6 +1,6 @@
 //! Decides how long a gossiper waits for an answer, and when its link has room for the next one.
 
-use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
+use crate::gossiper::config::{LINK_PARTS, Pace, transmission_ms};
 use crate::wire::bounds::MIN_BUDGET;
 
 #[derive(Debug)]
@@ -19,7 +19,7 @@ impl Congestion {
 
     /// The time that a round trip may take, if one to that peer may take `peer_ms`.
     pub(super) fn trip_ms(&self, peer_ms: u64) -> u64 {
-        let own_ms = transfer_ms(MIN_BUDGET, self.pace.bytes_per_second);
+        let own_ms = transmission_ms(MIN_BUDGET, self.pace.bytes_per_second);
         self.trip.map_or(0, |(mean, _)| mean / 8).max(peer_ms).max(own_ms)
     }
 
@@ -27,7 +27,7 @@ impl Congestion {
     /// take `peer_ms`, which can be far more than the mean.
     pub(super) fn retry_ms(&self, peer_ms: u64) -> u64 {
         let usual_ms = self.trip.map(|(mean, deviation)| (2 * mean + 4 * deviation) / 8 + 10);
-        let own_ms = transfer_ms(self.pace.budget, self.pace.bytes_per_second);
+        let own_ms = transmission_ms(self.pace.budget, self.pace.bytes_per_second);
         usual_ms.unwrap_or(self.pace.retry_ms()).max(2 * peer_ms) + own_ms
     }
 
@@ -39,7 +39,7 @@ impl Congestion {
 
     /// Counts an answer or a packet towards the part of the host's link that is left for answers.
     pub(super) fn on_received(&mut self, len: usize, now: u64) {
-        let ms = transfer_ms(len, self.pace.bytes_per_second) * LINK_PARTS / (LINK_PARTS - 1);
+        let ms = transmission_ms(len, self.pace.bytes_per_second) * LINK_PARTS / (LINK_PARTS - 1);
         self.busy_until = self.busy_until.max(now) + ms;
     }
 

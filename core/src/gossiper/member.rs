@@ -2,7 +2,7 @@
 
 use crate::gossiper::call::Callee;
 use crate::gossiper::card::{Card, Tag, tag_of};
-use crate::gossiper::config::transfer_ms;
+use crate::gossiper::config::transmission_ms;
 use crate::gossiper::route::Route;
 use crate::ground::membership::MemberState;
 use crate::host::Host;
@@ -95,7 +95,10 @@ impl Member {
             address: self.route.address().into(),
             member: Some(self.short),
             timeout_ms: self.watch_ms,
-            trip_ms: self.route.trip_ms().max(transfer_ms(MIN_BUDGET, self.card.bytes_per_second)),
+            trip_ms: self
+                .route
+                .trip_ms()
+                .max(transmission_ms(MIN_BUDGET, self.card.bytes_per_second)),
         }
     }
 

@@ -9,7 +9,7 @@ use fastrand::Rng;
 
 use crate::gossiper::call::Callee;
 use crate::gossiper::card::{Card, Tag, card_of, is_arriving, tag_of};
-use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
+use crate::gossiper::config::{LINK_PARTS, Pace, transmission_ms};
 use crate::gossiper::member::{Health, Member, mark};
 use crate::gossiper::relays::Neighbours;
 use crate::gossiper::route::Route;
@@ -368,7 +368,7 @@ impl Members {
         let is_relay = card.relays.contains(&self.own);
         let senders = if is_relay { card.relays.len() } else { self.live.len() };
         let shares = LINK_PARTS as usize * senders;
-        let ms = transfer_ms(len.saturating_mul(shares), card.bytes_per_second);
+        let ms = transmission_ms(len.saturating_mul(shares), card.bytes_per_second);
         // If all senders use their whole burst at once, the member still answers in time.
         route.occupy(ms, card.timeout_ms / 2, now)
     }

@@ -7,7 +7,7 @@ use crate::gossiper::arrival::ReceivedMessage;
 use crate::gossiper::call::{Call, Callee, Purpose};
 use crate::gossiper::calls::Calls;
 use crate::gossiper::channels::Channels;
-use crate::gossiper::config::{Pace, transfer_ms};
+use crate::gossiper::config::{Pace, transmission_ms};
 use crate::gossiper::members::Members;
 use crate::round::packing::MAX_AMPLIFICATION;
 use crate::wire::short::ShortId;
@@ -77,7 +77,7 @@ impl Running<'_> {
         let delays_ms = Vec::from_iter(calls.chain(self.channels.pull_delays_ms(self.now)));
         let trips = if self.is_ready { SLOW_TRIPS } else { SLOW_TRIPS_WHILE_LOADING };
         // This host's own link delays each pull alike, by a full datagram in each direction.
-        let trip_ms = trip_ms + 2 * transfer_ms(self.pace.budget, self.pace.bytes_per_second);
+        let trip_ms = trip_ms + 2 * transmission_ms(self.pace.budget, self.pace.bytes_per_second);
         delays_ms.len() < MAX_PULLS
             && delays_ms.iter().all(|ms| *ms > trips * trip_ms + SLOW_MARGIN_MS)
             && !peer.is_some_and(|peer| self.channels.is_receiving_from(peer))

@@ -64,7 +64,7 @@ impl PartialUpdate {
         self.bytes.len()
     }
 
-    /// A value that rises as the transfer advances. A rise shows that asking again is worthwhile.
+    /// A value that rises as fragments arrive. A rise shows that asking again is worthwhile.
     pub(crate) fn progress(&self) -> PartialProgress {
         let unrelated = self.unrelated.min(MAX_UNRELATED_FRAGMENTS);
         PartialProgress { version: self.version, len: self.len(), unrelated }

@@ -1,7 +1,7 @@
 //! Former states of maps and keys, which a host keeps for the peers that are still fetching them.
 //!
-//! In datagrams, a large value takes many rounds. If its key changed more often than that, no
-//! transfer would ever end. So the sender *pins* the state that the transfer began with.
+//! In datagrams, a large value takes many rounds. If its key changed more often than that, the
+//! value would never arrive. So the sender *pins* the state that it had at the first fragment.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;

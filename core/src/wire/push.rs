@@ -55,7 +55,7 @@ pub(crate) const MAX_DIRECT: usize = 1024;
 /// short ids of the peers that the sender reaches directly. `None` withdraws the request.
 pub(crate) type Relay = Option<Vec<ShortId>>;
 
-/// How much a round may transfer. An end *cuts* a round short rather than send more.
+/// How much a round may carry. An end *cuts* a round short rather than send more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Weight {
     /// A few small updates.

@@ -39,7 +39,7 @@ pub(super) struct Examiner {
 impl Examiner {
     pub(super) fn examine(&self, address: SocketAddr) -> Result<Examined, Fault> {
         // Only an empty host learns exactly what the node holds. Without a key, the visitor's host
-        // saves the transfer.
+        // saves the download.
         let host = if self.key.is_some() { self.empty_host()? } else { self.host.clone() };
         let round =
             Connection::open(&host, address, Mode::Pull, self.trust, self.timeout)?.round()?;

@@ -477,12 +477,10 @@ impl Discovery {
     /// Returns the next address to call. The engine must start that call before it asks again.
     pub(super) fn next_call(&mut self, view: DiscoveryView, cx: &Context) -> Option<SocketAddr> {
         self.next_at = None;
-        // Call nobody during a large transfer, as a round with another peer would repeat it. Also
+        // Call nobody during a large download, as a round with another peer would repeat it. Also
         // wait while a new id of this node is not stored yet.
-        let is_transferring =
-            view.is_downloading || view.receipts.is_relay_delivering(view.layout, cx);
-        let must_wait =
-            rounds::focus(cx).is_some() || is_transferring || view.identity.is_renaming();
+        let is_loading = view.is_downloading || view.receipts.is_relay_delivering(view.layout, cx);
+        let must_wait = rounds::focus(cx).is_some() || is_loading || view.identity.is_renaming();
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
             return None;
         }

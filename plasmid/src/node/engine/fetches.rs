@@ -1,6 +1,6 @@
 //! Repairs every loss, but keeps rounds from fetching the changes that are on their way.
 //!
-//! A *round* compares two nodes' states, and transfers what one lacks. It cannot tell a lost *push*
+//! A *round* compares two nodes' states, and sends what one lacks. It cannot tell a lost *push*
 //! from one that waits in a *backlog*. So every round can end early:
 //!
 //! * A periodic round is *light*. It is *cut* if it finds more than a few updates. A full round

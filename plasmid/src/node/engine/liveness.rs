@@ -31,10 +31,10 @@
 mod cards;
 mod deadlines;
 mod facts;
+mod hearsay;
 mod losses;
 mod suspicion;
 mod suspicions;
-mod transfer;
 mod verdicts;
 mod watch;
 
@@ -54,9 +54,9 @@ use crate::node::engine::health::Interest;
 use crate::node::engine::links::link::{CloseReason, Link, Sign};
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::facts::Facts;
+use crate::node::engine::liveness::hearsay::{Hearsay, Taken};
 use crate::node::engine::liveness::losses::Losses;
 use crate::node::engine::liveness::suspicions::{ReviewFindings, Suspicions};
-use crate::node::engine::liveness::transfer::{Taken, Transfer};
 use crate::node::engine::liveness::verdicts::{Verdict, Verdicts};
 use crate::node::engine::liveness::watch::WatchedMembers;
 use crate::node::engine::membership::roster::{Roster, RosterEntry};
@@ -69,7 +69,7 @@ pub(super) struct Liveness {
     losses: Losses,
     suspicions: Suspicions,
     verdicts: Verdicts,
-    transfer: Transfer,
+    hearsay: Hearsay,
     /// This node's *incarnation*: a number on its card, which it raises to refute a report.
     incarnation: u64,
     /// This node's `failure_timeout`, if it is not the default.
@@ -88,7 +88,7 @@ impl Liveness {
             losses: Losses::default(),
             suspicions: Suspicions::new(rng.fork()),
             verdicts: Verdicts::default(),
-            transfer: Transfer::default(),
+            hearsay: Hearsay::default(),
             incarnation: rng.u32(..).into(),
             timeout,
             stagger: rng.f64().sqrt().sqrt(),
@@ -126,7 +126,7 @@ impl Liveness {
                 let member = tag.and_then(|tag| cx.roster.get(tag));
                 let member = member.filter(|it| it.is_up() && it.card.phase.is_settled());
                 if member.is_none_or(|member| self.suspicions.get(member.tag).is_some()) {
-                    let lines = transfer::lines(&self.suspicions, &self.verdicts, cx.now);
+                    let lines = hearsay::lines(&self.suspicions, &self.verdicts, cx.now);
                     cx.ask(Command::Send(link.id, Control::Suspicions(lines)));
                 }
             }
@@ -216,7 +216,7 @@ impl Liveness {
 
     /// Queues a peer's suspicions. Each line is an incarnation, with the milliseconds it has left.
     pub(super) fn on_suspicions(&mut self, lines: Vec<(u64, u64)>, cx: &mut Context) {
-        self.transfer.add(lines, cx);
+        self.hearsay.add(lines, cx);
         cx.ask(Command::ReadCards);
     }
 
@@ -326,7 +326,7 @@ impl Liveness {
     /// Adopts the suspicions and verdicts that peers have sent.
     fn take_over(&mut self, reports: &Reports, cx: &Context) {
         let now = cx.now;
-        for (member, taken) in self.transfer.take(reports, cx) {
+        for (member, taken) in self.hearsay.take(reports, cx) {
             match taken {
                 Taken::Verdict => self.verdicts.add(member, None, now),
                 Taken::Suspicion(deadline) => self.suspicions.open(member, now).limit(deadline),

@@ -293,7 +293,7 @@ impl Link {
         self.incoming.cut_off_at(now)
     }
 
-    /// Whether nothing has arrived for so long that no transfer can be under way.
+    /// Whether nothing has arrived for so long that no download can be under way.
     pub(crate) fn is_stalled(&self, now: Duration) -> bool {
         self.received.is_none_or(|received| received.last_at + GIVE_UP <= now)
     }
@@ -545,7 +545,7 @@ impl Link {
         // The small first messages are no proof: they also pass a path that drops large packets.
         self.is_proven |= was_established || self.since_first_byte(now) >= TICK;
         // A push is no answer, because pushes also arrive if only one direction works. A long
-        // transfer does count, because the answer may be queued behind it.
+        // download does count, because the answer may be queued behind it.
         let has_replied = has_answer || has_many_bytes || !arrivals.has_message;
         if self.is_waiting && (has_replied || arrivals.rest.is_some()) {
             self.is_waiting = false;

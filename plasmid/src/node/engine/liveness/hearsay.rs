@@ -39,8 +39,9 @@ pub(super) enum Taken {
     Loss,
 }
 
+/// The suspicions and verdicts that peers have told this node.
 #[derive(Debug, Default)]
-pub(super) struct Transfer {
+pub(super) struct Hearsay {
     /// The time at which each incarnation counts as failed.
     deadlines: BTreeMap<Tag, Duration>,
     /// Whether this node was new to the cluster when the lines arrived, and so had no opinion.
@@ -48,7 +49,7 @@ pub(super) struct Transfer {
     expires_at: Duration,
 }
 
-impl Transfer {
+impl Hearsay {
     pub(super) fn add(&mut self, lines: Vec<(u64, u64)>, cx: &Context) {
         let deadline = |left| cx.now.saturating_add(Duration::from_millis(left));
         self.deadlines.extend(lines.into_iter().map(|(tag, left)| (Tag(tag), deadline(left))));
@@ -95,7 +96,7 @@ impl Transfer {
         }
         // Drop the remaining entries, because only a starting node can still get many cards.
         if is_settled && (self.is_new || self.expires_at <= now) {
-            *self = Transfer::default();
+            *self = Hearsay::default();
         }
         taken
     }
