@@ -99,7 +99,7 @@ use crate::gossiper::readiness::Readiness;
 use crate::gossiper::repeats::Repeats;
 use crate::gossiper::replies::Replier;
 use crate::gossiper::report::{GossiperMember, Reporter, Traffic};
-use crate::gossiper::schedule::{Schedule, Turn};
+use crate::gossiper::schedule::{Schedule, Situation};
 use crate::gossiper::seeds::Seeds;
 use crate::gossiper::session::Surroundings;
 use crate::gossiper::steps::stays;
@@ -373,7 +373,7 @@ impl Gossiper {
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
     /// the same ticket asks again only after a while.
     pub(crate) fn ask(&mut self, ticket: u64, count: usize, is_open: impl Fn(ShortId) -> bool) {
-        if !self.confirmations.take_turn(ticket, self.pace.retry_ms(), self.now) {
+        if !self.confirmations.begin_asking(ticket, self.pace.retry_ms(), self.now) {
             return;
         }
         for callee in partners::pick(&self.members, &mut self.rng, count, is_open) {
@@ -822,8 +822,8 @@ impl Gossiper {
         self.schedule.start_interval(&mut self.rng, has_found_nobody, self.now);
         let interval = self.clock.interval();
         let Gossiper { schedule, members, calls, channels, rng, .. } = self;
-        let turn = Turn { interval, is_looking: false, calls, channels };
-        for (callee, mut purpose) in schedule.insiders(&turn, members, rng) {
+        let situation = Situation { interval, is_looking: false, calls, channels };
+        for (callee, mut purpose) in schedule.insiders(&situation, members, rng) {
             let Some(member) = callee.member else { continue };
             self.members.check_address(host, member, self.detector.own_card().card());
             if purpose == Purpose::Round && !self.reserve_round(member, callee.trip_ms) {
@@ -839,8 +839,8 @@ impl Gossiper {
         }
         let is_looking = has_searched && self.calls.has_room(self.now);
         let Gossiper { schedule, members, seeds, calls, channels, rng, now, .. } = self;
-        let turn = Turn { interval, is_looking, calls, channels };
-        for (callee, purpose) in schedule.outsiders(&turn, members, seeds, rng, *now) {
+        let situation = Situation { interval, is_looking, calls, channels };
+        for (callee, purpose) in schedule.outsiders(&situation, members, seeds, rng, *now) {
             self.call(callee, purpose);
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! On a stream, a round continues until the initiator has received everything that the responder
 //! had when the round started. With [`Mode::PushPull`], this applies in both directions. The hosts
-//! take turns: each message gets one answer, until a message requests nothing more.
+//! alternate: each message gets one answer, until a message requests nothing more.
 //!
 //! Neither end owns or borrows the host. The program passes the host to each call, so one host can
 //! serve many connections.

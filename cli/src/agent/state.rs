@@ -36,7 +36,7 @@ impl AgentState {
         &self,
         work: impl FnOnce(&Node) -> Result<T, plasmid::Error> + Send + 'static,
     ) -> Result<T, plasmid::Error> {
-        self.run_in_turn(&self.reading, work).await
+        self.run_queued(&self.reading, work).await
     }
 
     /// Runs `work` after all earlier writes, in a thread that may block.
@@ -44,19 +44,19 @@ impl AgentState {
         &self,
         work: impl FnOnce(&Node) -> Result<T, plasmid::Error> + Send + 'static,
     ) -> Result<T, plasmid::Error> {
-        self.run_in_turn(&self.writing, work).await
+        self.run_queued(&self.writing, work).await
     }
 
-    async fn run_in_turn<T: Send + 'static>(
+    async fn run_queued<T: Send + 'static>(
         &self,
         queue: &Arc<Mutex<()>>,
         work: impl FnOnce(&Node) -> Result<T, plasmid::Error> + Send + 'static,
     ) -> Result<T, plasmid::Error> {
-        let turn = queue.clone().lock_owned().await;
+        let guard = queue.clone().lock_owned().await;
         let node = self.node.clone();
         let task = tokio::task::spawn_blocking(move || {
-            // The thread keeps the turn even if the client disconnects.
-            let _turn = turn;
+            // The thread keeps the lock even if the client disconnects.
+            let _guard = guard;
             work(&node)
         });
         task.await.unwrap_or(Err(plasmid::Error::Panicked))

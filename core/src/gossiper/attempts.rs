@@ -118,9 +118,9 @@ impl Caller<'_> {
             return;
         }
         let witnesses = partners::witnesses(self.members, &mut Rng::with_seed(probe.seed), member);
-        if let Some(turn) = probe.turn.checked_rem(witnesses.len()) {
+        if let Some(at) = probe.number.checked_rem(witnesses.len()) {
             let datagram = compose::signal(&mut host.data, terms, probe.section);
-            self.outlet.add(&witnesses[turn].address, datagram);
+            self.outlet.add(&witnesses[at].address, datagram);
         }
     }
 }

@@ -51,7 +51,7 @@ pub(super) struct Probe {
     /// The random seed that picks the witnesses of this call.
     pub(super) seed: u64,
     /// The number of the attempt, which selects one of those witnesses.
-    pub(super) turn: usize,
+    pub(super) number: usize,
 }
 
 #[derive(Debug)]
@@ -242,8 +242,8 @@ impl Calls {
         };
         if may_ask_witness && let Some(member) = call.callee.member {
             let section = CallSection::Probe { token, member };
-            let turn = call.attempts as usize;
-            attempt.probe = Some(Probe { section, seed: call.token, turn });
+            let number = call.attempts as usize;
+            attempt.probe = Some(Probe { section, seed: call.token, number });
         }
         attempt
     }

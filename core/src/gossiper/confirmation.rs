@@ -72,13 +72,13 @@ pub(crate) struct Confirmations {
 }
 
 impl Confirmations {
-    /// Returns whether to ask members now. The same ticket waits for `pause_ms` each time.
-    pub(super) const fn take_turn(&mut self, ticket: u64, pause_ms: u64, now: u64) -> bool {
+    /// Returns whether to ask members now. The same ticket waits for `delay_ms` each time.
+    pub(super) const fn begin_asking(&mut self, ticket: u64, delay_ms: u64, now: u64) -> bool {
         if ticket == self.asked_ticket && now < self.ask_again_at {
             return false;
         }
         self.asked_ticket = ticket;
-        self.ask_again_at = now + pause_ms;
+        self.ask_again_at = now + delay_ms;
         true
     }
 

@@ -34,8 +34,8 @@ const PINGS_PER_TIMEOUT: u64 = 10;
 /// with one other member leads to the host itself every second time.
 const SEARCHES_PER_INTERVAL: u64 = 12;
 
-/// A host's place in one interval.
-pub(super) struct Turn<'a> {
+/// What the choice of the calls in one interval depends on.
+pub(super) struct Situation<'a> {
     /// The number of the interval.
     pub(super) interval: u64,
     /// Whether the host has found no ready member yet, and has room for a further round.
@@ -83,22 +83,23 @@ impl Schedule {
     /// Returns the live members to call. Their rounds also test whether they are alive.
     pub(super) fn insiders(
         &self,
-        turn: &Turn<'_>,
+        situation: &Situation<'_>,
         members: &Members,
         rng: &mut Rng,
     ) -> Vec<(Callee, Purpose)> {
         let mut calls = Vec::new();
-        let has_overdue = turn.calls.overdue().next().is_some();
-        let fears_death = turn.calls.overdue().any(|it| !members.may_be_out_of_reach(it));
+        let has_overdue = situation.calls.overdue().next().is_some();
+        let fears_death = situation.calls.overdue().any(|it| !members.may_be_out_of_reach(it));
         // The chosen member may be down like the overdue one, and a doubt should spread fast. So
         // call two more, which have answered.
         let mut substitutes = if fears_death { 2 } else { 0 };
-        if let Some(member) = partners::for_interval(members, turn.interval) {
+        if let Some(member) = partners::for_interval(members, situation.interval) {
             // A limited link has room for only one call in vain at a time.
             let may_try = self.pace.bytes_per_second == 0 || !has_overdue;
             if members.is_left_to_others(member.short) {
                 substitutes += 1;
-                if turn.interval.is_multiple_of(RELAYED_EVERY) && member.health.is_undoubted() {
+                if situation.interval.is_multiple_of(RELAYED_EVERY) && member.health.is_undoubted()
+                {
                     calls.push((member.suspect(), Purpose::Recall));
                 }
             } else if member.is_direct() || may_try {
@@ -133,7 +134,7 @@ impl Schedule {
     /// members take turns, so that some member looks in every interval.
     pub(super) fn outsiders(
         &self,
-        turn: &Turn<'_>,
+        situation: &Situation<'_>,
         members: &mut Members,
         seeds: &mut Seeds,
         rng: &mut Rng,
@@ -143,29 +144,30 @@ impl Schedule {
         let rank = members.own_rank() as u64;
         let is_in_reach = |short| short == members.own() || members.is_in_reach(short);
         let mut calls = Vec::new();
-        if (turn.interval + rank).is_multiple_of(KNOCK_EVERY.min(count)) {
-            for address in seeds.lost(|it| is_in_reach(it) && !turn.calls.is_repeating(it)) {
+        if (situation.interval + rank).is_multiple_of(KNOCK_EVERY.min(count)) {
+            for address in seeds.lost(|it| is_in_reach(it) && !situation.calls.is_repeating(it)) {
                 calls.push((Callee::stranger(address, &self.pace), Purpose::Knock));
             }
             // A seed that restarts calls the other seeds by itself, if there are any.
             if rank < LOOKOUTS
                 && let Some(seed) = seeds.only_working(is_in_reach)
                 && let Some(callee) = members.callee(seed)
-                && !turn.calls.has_round_with(&callee)
+                && !situation.calls.has_round_with(&callee)
             {
                 calls.push((callee, Purpose::Ping));
             }
         }
         let mut addresses = Vec::new();
         // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
-        let is_seeds_turn = (turn.interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY);
-        if count == 1 || turn.is_looking || is_seeds_turn {
+        let are_seeds_due =
+            (situation.interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY);
+        if count == 1 || situation.is_looking || are_seeds_due {
             // A round would fetch what a transfer is bringing.
             let is_free =
-                |short| is_in_reach(short) && !turn.channels.is_long_busy_with(short, now);
+                |short| is_in_reach(short) && !situation.channels.is_long_busy_with(short, now);
             addresses.extend(seeds.any_working(rng, is_free));
         }
-        if (turn.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
+        if (situation.interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
             addresses.extend(seeds.next_lost(is_in_reach));
             match partners::any_absent(members, rng) {
                 Some(member) => calls.push((member, Purpose::Once)),

@@ -3,8 +3,8 @@
 /// The behaviours of a round that a transport turns on. By default, all are off.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Policy {
-    /// The ends take turns. A message is answered if and only if it asks for something. A message
-    /// out of turn is an error.
+    /// The ends alternate. A message is answered if and only if it asks for something. An
+    /// unexpected message is an error.
     pub(crate) alternates: bool,
     /// The round [goes on](super::resume) after a full message, until nothing is missing. Otherwise
     /// each message covers a random part of the state, and leaves the rest to later rounds.

@@ -118,7 +118,7 @@ pub(crate) enum PushMode {
     Agreed,
 }
 
-pub(crate) const OUT_OF_TURN: Error = Error::Malformed("a message arrived out of turn");
+pub(crate) const UNEXPECTED: Error = Error::Malformed("a message arrived out of turn");
 
 #[doc(hidden)]
 impl View {
@@ -206,7 +206,7 @@ impl Terms {
         }
         if self.policy.alternates
             && self.push_in(&message)?.is_none()
-            && self.stream.expected.ok_or(OUT_OF_TURN)? != message.kind
+            && self.stream.expected.ok_or(UNEXPECTED)? != message.kind
         {
             return Err(Error::Malformed("another kind of message was expected"));
         }

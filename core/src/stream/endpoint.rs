@@ -1,5 +1,6 @@
-//! The state machine that both ends of a stream share: whose turn it is, and what to transmit. The
-//! ends take turns in a *round* of gossip. A *push* delivers changes at once, and takes no turn.
+//! The state machine that both ends of a stream share: which end sends next, and what. The
+//! ends alternate in a *round* of gossip. A *push* delivers changes at any time, outside of a
+//! round.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -9,7 +10,7 @@ use crate::data::outbox::Source;
 use crate::error::Error;
 use crate::host::Host;
 use crate::host::steps::Answer;
-use crate::round::terms::{OUT_OF_TURN, PushMode, StreamTerms};
+use crate::round::terms::{PushMode, StreamTerms, UNEXPECTED};
 use crate::seal::SEALED;
 use crate::stream::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::stream::pusher::Pusher;
@@ -302,7 +303,7 @@ impl Endpoint {
         let expected = if self.has_answered() { self.expected } else { None };
         let terms = self.terms(expected);
         if expected.is_none() && terms.pushes != PushMode::Agreed {
-            return Err(self.fail(OUT_OF_TURN));
+            return Err(self.fail(UNEXPECTED));
         }
         self.is_message_sealed = message.first() == Some(&SEALED);
         Ok(Some((message, terms)))

@@ -89,7 +89,7 @@ impl Fetches {
     pub(super) fn allows(&self, link: &Link, routes: &Routes, cx: &Context) -> bool {
         let is_overdue = self.all.get(&link.id).is_some_and(|fetch| fetch.is_overdue);
         let may_go_on = || {
-            self.has_turn(link, link.round_began_at, routes, cx)
+            self.goes_first(link, link.round_began_at, routes, cx)
                 && (is_overdue || !is_beside_backlog(link, routes, cx))
         };
         !self.is_closing && (cx.now < link.round_began_at + PROMPT || may_go_on())
@@ -97,7 +97,7 @@ impl Fetches {
 
     /// Whether no other fetch goes before one on `link` that begins at `began_at`. The earlier one
     /// does. But each client has changes of its own, so it does not wait for a slow fetch.
-    fn has_turn(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
+    fn goes_first(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
         let is_slow = |began_at: Duration| began_at + TOO_SLOW <= cx.now;
         let is_client = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
         let goes_before = |other: &Link| match (is_slow(began_at), is_slow(other.round_began_at)) {
@@ -170,7 +170,7 @@ impl Fetches {
                 self.all.insert(link.id, fetch);
             }
             let is_due = self.due_at(link, fetch, is_blocked, is_lagging) <= cx.now;
-            if is_due && self.has_turn(link, cx.now, routes, cx) {
+            if is_due && self.goes_first(link, cx.now, routes, cx) {
                 due.push((link, Fetch { is_overdue: is_blocked, ..fetch }));
             }
         }

@@ -21,7 +21,7 @@ use crate::sys::fake_disk::FakeDisk;
 const MARKER: &[u8] = b"written at ";
 
 /// The time in which a driver reads from all sockets that are ready.
-const TURN: Duration = Duration::from_micros(50);
+const POLL: Duration = Duration::from_micros(50);
 
 impl Cluster {
     /// Runs the simulation for `time`.
@@ -109,7 +109,7 @@ impl Cluster {
             Task::Wake if process.wakes_at > now => return,
             Task::Wake => {
                 process.wakes_at = Duration::MAX;
-                self.begin_turn(at);
+                self.begin_poll(at);
             }
             Task::Store(job) => {
                 let stored = self.store(at, &job, wall);
@@ -148,12 +148,12 @@ impl Cluster {
             Task::Bell => {
                 process.is_rung = false;
                 self.handle(at, EngineEvent::Rung);
-                self.begin_turn(at);
+                self.begin_poll(at);
             }
             Task::Drained => {
                 process.is_draining = false;
                 self.handle(at, EngineEvent::Drained);
-                // The other nodes of the machine have their turns first.
+                // The other nodes of the machine run first.
                 self.process(at).paused_until = self.use_processor(at);
             }
             Task::Unblocked(id) => self.handle(at, EngineEvent::Unblocked(id)),
@@ -202,7 +202,7 @@ impl Cluster {
 
     fn receive(&mut self, socket: Socket) {
         let Some((segment, at, id)) = self.deliver(socket) else { return };
-        self.begin_turn(at);
+        self.begin_poll(at);
         match (segment, id) {
             (Segment::Open(ends), _) => {
                 let id = self.process(at).engine.new_id();
@@ -218,11 +218,11 @@ impl Cluster {
     }
 
     /// A driver that wakes up first looks at the ring.
-    fn begin_turn(&mut self, at: usize) {
+    fn begin_poll(&mut self, at: usize) {
         if !std::mem::replace(&mut self.process(at).is_draining, true) {
             self.call(at, |engine, now| engine.handle(EngineEvent::Rung, now))
                 .expect("an open host");
-            self.schedule_task(TURN, at, Task::Drained);
+            self.schedule_task(POLL, at, Task::Drained);
         }
     }
 
@@ -244,7 +244,7 @@ impl Cluster {
 
     /// Passes the program's requests to the engine.
     pub(super) fn wake(&mut self, at: usize) {
-        self.begin_turn(at);
+        self.begin_poll(at);
         self.handle(at, EngineEvent::Woken);
         for request in self.process(at).mailbox.take_requests() {
             self.handle(at, EngineEvent::Requested(request));

@@ -78,7 +78,7 @@ pub(super) struct Process {
     pub(super) paused_until: Duration,
     /// The time for which the engine's next deadline is scheduled.
     pub(super) wakes_at: Duration,
-    /// Whether the end of the driver's turn is scheduled.
+    /// Whether the end of the driver's poll is scheduled.
     pub(super) is_draining: bool,
     /// The time of the machine's clock, for the host. The driver sets it before the node runs.
     pub(super) clock: Arc<Mutex<Duration>>,
