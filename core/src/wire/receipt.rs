@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! question := <number (Varint)> <flags (Byte)> <Cell> <ShortId>*
-//! receipt  := <number (Varint)> <flags (Byte)> <Witnessed>*
+//! receipt  := <number (Varint)> <flags (Byte)> <Result>*
 //! ```
 //!
 //! This crate only encodes and decodes them. A node decides when to ask and what to answer.
@@ -108,7 +108,7 @@ impl Receipt {
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.number);
         out.push(flag(self.is_same, IS_SAME) | flag(self.cannot_store, CANNOT_STORE));
-        self.members.iter().take(MAX_MEMBERS).for_each(|line| put_witnessed(out, *line));
+        self.members.iter().take(MAX_MEMBERS).for_each(|line| put_result(out, *line));
     }
 }
 
@@ -116,7 +116,7 @@ pub(super) const fn flag(is_set: bool, flag: u8) -> u8 {
     if is_set { flag } else { 0 }
 }
 
-fn put_witnessed(out: &mut Vec<u8>, (member, objection): (ShortId, Option<Objection>)) {
+fn put_result(out: &mut Vec<u8>, (member, objection): (ShortId, Option<Objection>)) {
     let (verdict, subject) = match objection {
         None => (0, 0),
         Some(Objection::Refuses(subject)) => (1, subject),

@@ -1,8 +1,8 @@
 //! Finds out who holds this node's writes, and answers the peers that want theirs confirmed.
 //!
 //! A *question* asks a peer whether it holds this node's state, and a *receipt* answers it. The
-//! peer can also be a *witness*, which asks further members and passes their answers on. A *wait*
-//! is a pending call that needs receipts. A *round* is one exchange that syncs two nodes.
+//! peer can also be an *intermediary*, which asks further members and passes their answers on. A
+//! *wait* is a pending call that needs receipts. A *round* is one exchange that syncs two nodes.
 //!
 //! A node stores received keys with a delay. A *visitor* (a non-member, like the command line) has
 //! no disk, yet reports its write as done. So it asks for an answer only after the peer has stored.
@@ -37,8 +37,8 @@ struct OpenQuestion {
     is_sent: bool,
     /// The request that stores what the node held when the question arrived.
     store: Option<u64>,
-    /// The wait for the members whose witness the node is.
-    witnessed: Option<WaitSeen>,
+    /// The wait for the members whose intermediary the node is.
+    indirect: Option<WaitSeen>,
 }
 
 #[derive(Debug, Default)]
@@ -127,11 +127,11 @@ impl ReceiptService {
         } else if wants_round && link.is_outbound() {
             cx.ask(Command::Round(link.id, Urgency::Now));
         }
-        let mut witnessed = None;
+        let mut indirect = None;
         let mut store = None;
         if !members.is_empty() {
             let goal = Goal::new(Quorum { peers: Peers::Members(members), ..Quorum::default() });
-            witnessed = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
+            indirect = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
         }
         if wants_store && cx.storage.has_disk() {
             store = Some(cx.storage.next_request());
@@ -140,7 +140,7 @@ impl ReceiptService {
         let mut receipt = Receipt::default();
         receipt.number = number;
         receipt.is_same = is_same;
-        self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, witnessed });
+        self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, indirect });
         self.next_at = Duration::ZERO;
     }
 
@@ -168,7 +168,7 @@ impl ReceiptService {
                 }
                 receipts.note_stored(peer.0, held.ticket, !receipt.cannot_store);
             }
-            note_witnessed(host, &mut receipts, &asked, receipt);
+            note_indirect(host, &mut receipts, &asked, receipt);
         })?;
         if receipt.is_same {
             cx.ask(Command::Confirm(link.id, asked.position));
@@ -217,7 +217,7 @@ impl ReceiptService {
             };
             let mut receipt = open.receipt.clone();
             receipt.cannot_store = !is_stored;
-            if let Some(goal) = open.witnessed.as_ref().map(WaitSeen::goal) {
+            if let Some(goal) = open.indirect.as_ref().map(WaitSeen::goal) {
                 receipt.members = cx.host.query(|host, receipts| {
                     let peers = receipts.iter().map(|it| it.0).filter(|it| goal.concerns(host, it));
                     let objection = |peer| Some(goal.verdict(host, receipts, peer)?.err());
@@ -232,7 +232,7 @@ impl ReceiptService {
             open.receipt = receipt;
             open.is_sent = true;
         }
-        self.questions.retain(|_, open| !open.is_sent || open.witnessed.is_some());
+        self.questions.retain(|_, open| !open.is_sent || open.indirect.is_some());
         Ok(())
     }
 
@@ -278,8 +278,9 @@ impl ReceiptService {
     }
 }
 
-/// Enters the answers that a witness has got. They concern the state that the witness held.
-fn note_witnessed(
+/// Enters the answers that an intermediary has got. They concern the state that the intermediary
+/// held.
+fn note_indirect(
     host: &plasmid_core::Host,
     receipts: &mut crate::receipts::Receipts,
     asked: &Asked,

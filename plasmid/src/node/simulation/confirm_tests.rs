@@ -188,7 +188,7 @@ fn all_members_of_a_large_cluster_confirm_to_the_command() {
 }
 
 #[test]
-fn the_command_does_not_wait_long_for_the_siblings_that_no_witness_reaches() {
+fn the_command_does_not_wait_long_for_the_siblings_that_no_intermediary_reaches() {
     let mut cluster = Cluster::switched_off(1, 21, 1).settle_with(0..20);
     let (result, time) = command(&mut cluster, "sale", 8, true);
     assert!(result == Ok(20) && time < SECOND / 50, "{result:?} {time:?}");

@@ -304,9 +304,9 @@ impl Deployment {
     fn take_id_of_killed(&mut self, at: usize) {
         self.cluster.exit(at);
         self.cluster.advance(15 * SECOND);
-        let witness = self.cluster.running()[0];
+        let observer = self.cluster.running()[0];
         self.cluster.start(at);
         self.cluster.advance(5 * SECOND);
-        assert_eq!(self.cluster.member_state(witness, at), Some(MemberState::Failed));
+        assert_eq!(self.cluster.member_state(observer, at), Some(MemberState::Failed));
     }
 }

@@ -160,7 +160,7 @@ fn every_crash_of_a_crash_loop_is_noticed() {
 }
 
 #[test]
-fn a_failed_member_stays_failed_when_its_witnesses_leave() {
+fn a_failed_member_stays_failed_when_its_reporters_leave() {
     let mut cluster = converged_cluster(8, 1);
     cluster.exit(7);
     cluster.advance(KILLED);

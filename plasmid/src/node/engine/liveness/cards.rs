@@ -98,9 +98,9 @@ impl Reports {
             let strongest = causes.entry(incarnation).or_insert(cause);
             *strongest = cause.max(*strongest);
         };
-        for witness in roster.up() {
-            let reports = witness.card.liveness.reports.iter();
-            let reports = reports.filter(|it| it.0 > Cause::Silent || is_covered(witness));
+        for reporter in roster.up() {
+            let reports = reporter.card.liveness.reports.iter();
+            let reports = reports.filter(|it| it.0 > Cause::Silent || is_covered(reporter));
             reports.for_each(|(cause, incarnation)| add(*incarnation, *cause));
         }
         Reports { causes }

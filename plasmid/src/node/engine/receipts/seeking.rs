@@ -1,10 +1,10 @@
 //! Chooses whom to ask for each *wait*: a pending call that needs peers to confirm a state.
 //!
 //! A wait first asks only as many peers as it needs. That number doubles with each [`MOMENT`], so a
-//! frozen peer costs milliseconds. Members without a connection are reached through a *witness*, a
-//! peer that asks them for this node, and are then called. A witness gets a `MOMENT` for the
-//! members of this machine, and when the wait needs another machine. Otherwise it gets a
-//! [`PROPAGATION`].
+//! frozen peer costs milliseconds. Members without a connection are reached through an
+//! *intermediary*, a peer that asks them for this node, and are then called. An intermediary gets a
+//! `MOMENT` for the members of this machine, and when the wait needs another machine. Otherwise it
+//! gets a [`PROPAGATION`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -128,8 +128,8 @@ impl SeekingPlan {
         let open: Vec<_> = links.iter().filter(|(_, peer)| is_open(peer)).take(width).collect();
         open.iter().for_each(|(link, _)| ask(link, Vec::new()));
         if matches!(goal.quorum.peers, Peers::Members(_)) {
-            // This node is a witness. It calls the others of its machine, which a firewall may hide
-            // from the writer.
+            // This node is an intermediary. It calls the others of its machine, which a firewall
+            // may hide from the writer.
             let unanswered = goal.unanswered(host, receipts).into_iter();
             let siblings = unanswered.filter(|id| age >= PROPAGATION && is_sibling(id));
             return self.wanted.extend(siblings.map(Vec::from));
@@ -142,17 +142,17 @@ impl SeekingPlan {
         let unlinked = unanswered.filter(|id| !linked.contains(id) && helps(id));
         let unlinked: Vec<&[u8]> = unlinked.take(width - open.len()).collect();
         let members: Vec<ShortId> = unlinked.iter().map(|id| host.view().short_id(id)).collect();
-        let witnesses = links.iter().filter(|(link, peer)| {
+        let intermediaries = links.iter().filter(|(link, peer)| {
             let verdict = goal.verdict(host, receipts, peer);
             link.delivery().decided.ticket >= goal.ticket
                 && matches!(verdict, Some(Ok(()) | Err(Objection::CannotStore)))
         });
-        let witnesses = witnesses.take(if members.is_empty() { 0 } else { factor });
-        witnesses.for_each(|(link, _)| ask(link, members.clone()));
-        let has_witness = links.iter().any(|(link, _)| link.short.is_some());
+        let intermediaries = intermediaries.take(if members.is_empty() { 0 } else { factor });
+        intermediaries.for_each(|(link, _)| ask(link, members.clone()));
+        let has_intermediary = links.iter().any(|(link, _)| link.short.is_some());
         let is_due = |id: &&[u8]| {
             let is_soon = from != Origin::Anywhere || is_sibling(id);
-            !has_witness || age >= if is_soon { MOMENT } else { PROPAGATION }
+            !has_intermediary || age >= if is_soon { MOMENT } else { PROPAGATION }
         };
         if age >= 2 * PROPAGATION {
             self.wanted.extend(unlinked.iter().filter_map(|id| roster.entrance_of(id)));
