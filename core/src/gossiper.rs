@@ -443,7 +443,7 @@ impl Gossiper {
                 self.confirmations.add(host, confirmation)
             }
             Ok(Some(
-                TransferOutcome::Undecoded { peer, .. } | TransferOutcome::Paused { peer },
+                TransferOutcome::Undecoded { peer, .. } | TransferOutcome::Yielded { peer },
             )) => {
                 if let Some(callee) = self.members.callee(peer) {
                     self.waiting.add(callee, 0, false);

@@ -282,7 +282,7 @@ impl Host {
             time.choose_for(host);
             host.tick(time.now());
         })?;
-        if self.waiters().end_long_pauses(time.now()) {
+        if self.waiters().end_old_detached(time.now()) {
             // An event loop that still waits must ask again, or no confirmation would wake it.
             self.lock().wakeups.wake_readers();
         }

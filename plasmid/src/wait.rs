@@ -11,5 +11,5 @@ mod deadline;
 pub(crate) mod delivery;
 pub(crate) mod news;
 mod objection;
-pub(crate) mod pause;
 pub(crate) mod seen;
+pub(crate) mod sleeper;

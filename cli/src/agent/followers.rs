@@ -21,8 +21,8 @@ use crate::agent::reply::{self, Refusal, Reply};
 use crate::agent::state::AgentState;
 use crate::agent::websocket::{CLOSE_TIMEOUT, Session};
 
-/// The pause after a failed update. The next attempt reads all published keys.
-const RETRY_PAUSE: Duration = Duration::from_secs(5);
+/// The delay after a failed update. The next attempt reads all published keys.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// What the operator has chosen to publish, and to whom.
 pub(super) struct Publication {
@@ -65,7 +65,7 @@ impl Followers {
                 Err(plasmid::Error::Host(error)) => {
                     log::warn("update", format!("cannot publish the keys: {error}"));
                     self.is_serving.send_replace(false);
-                    sleep(RETRY_PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
                 Err(error) => return Err(error.into()),
             }

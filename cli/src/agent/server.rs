@@ -40,8 +40,8 @@ const HEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time that a refused client has to finish sending.
 const LINGER: Duration = Duration::from_secs(5);
 
-/// The pause after `accept` has failed, which usually means that descriptors are short.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// The delay after `accept` has failed, which usually means that descriptors are short.
+const ACCEPT_DELAY: Duration = Duration::from_millis(100);
 
 pub(super) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
@@ -69,7 +69,7 @@ async fn accept(listener: TcpListener, site: &Arc<Site>) -> Infallible {
     let mut connections = Vec::<HttpConnection>::new();
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            sleep(ACCEPT_PAUSE).await;
+            sleep(ACCEPT_DELAY).await;
             continue;
         };
         connections.retain(|connection| !connection.task.is_finished());

@@ -21,8 +21,8 @@ use crate::{sys, text};
 /// The interval at which an idle watch checks its connections.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The pause between two searches for a lost cluster.
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// The delay between two searches for a lost cluster.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Reports changes until the process is ended. `join` starts a visitor.
 pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Watch) -> Result {
@@ -57,7 +57,7 @@ pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Wat
 fn search(join: impl Fn() -> Result<Visit>) -> Result<Visit> {
     loop {
         match join() {
-            Err(Failure { code: Code::NoCluster, .. }) => std::thread::sleep(RETRY_PAUSE),
+            Err(Failure { code: Code::NoCluster, .. }) => std::thread::sleep(RETRY_DELAY),
             result => return result,
         }
     }

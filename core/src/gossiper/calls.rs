@@ -130,16 +130,16 @@ impl Calls {
         })
     }
 
-    /// Starts a call again whose round was lost. The pause before it grows with each loss.
+    /// Starts a call again whose round was lost. The delay before it grows with each loss.
     fn restart(&mut self, call: &Call, now: u64) {
         // Use a token above all earlier ones, so that no earlier answer matches.
         let token = call.token.wrapping_add(now - call.started + 1);
         if let Some(mut again) = self.new_call(call.callee.clone(), call.purpose, token, now) {
-            let pause_ms =
+            let delay_ms =
                 (self.pace.retry_ms() * u64::from(call.lost_rounds / 4)).min(self.pace.interval_ms);
             again.lost_rounds = call.lost_rounds;
-            again.due += pause_ms;
-            again.deadline += pause_ms;
+            again.due += delay_ms;
+            again.deadline += delay_ms;
             self.open.add(again);
         }
     }

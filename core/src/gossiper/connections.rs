@@ -56,7 +56,7 @@ pub(super) struct Connection {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Priority {
     is_long: bool,
-    /// The peer that has most of a value goes first, even if a pause has given it a new channel.
+    /// The peer that has most of a value goes first, even if it has yielded and has a new channel.
     peer_partial_len: Reverse<u64>,
     started_at: u64,
 }

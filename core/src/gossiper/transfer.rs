@@ -44,7 +44,7 @@ pub(super) enum TransferOutcome {
         cells: usize,
     },
     /// A pull has given way to news, in the middle of a large value. The host keeps its fragments.
-    Paused {
+    Yielded {
         peer: ShortId,
     },
     Confirmed(Confirmation),
@@ -138,13 +138,13 @@ impl Transfer {
             return Ok(Some(TransferOutcome::Undecoded { peer, cells }));
         }
         let age_ms = around.now - channel.started_at();
-        let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
+        let may_yield = self.session.take_break() && age_ms >= MESSAGE_MS;
         if self.end.completed_rounds() == rounds {
-            if may_pause
+            if may_yield
                 && around.has_waiting_news
                 && let Role::Initiator { goal: Goal::Pull, peer, .. } = self.role
             {
-                return Ok(Some(TransferOutcome::Paused { peer }));
+                return Ok(Some(TransferOutcome::Yielded { peer }));
             }
             return Ok(None);
         }

@@ -20,7 +20,7 @@ use crate::host::Host;
 use crate::host::shared::Shared;
 use crate::sys::Instant;
 use crate::wait::news::News;
-use crate::wait::pause::Pause;
+use crate::wait::sleeper::Sleeper;
 
 impl Host {
     /// Returns a live view of the keys with a prefix in the maps of all members that are alive.
@@ -136,7 +136,7 @@ impl Live {
     pub fn diffs(&self) -> Result<Diffs, Error> {
         let host = self.host.clone();
         let followed = self.read(|followed| followed.clone())?;
-        Ok(Diffs { host, followed, is_first: true, pause: Pause::default(), has_failed: false })
+        Ok(Diffs { host, followed, is_first: true, sleeper: Sleeper::default(), has_failed: false })
     }
 
     fn read<R>(&self, work: impl FnOnce(&mut Followed) -> R) -> Result<R, Error> {
@@ -167,7 +167,7 @@ pub struct Diffs {
     /// The state after the last difference.
     followed: Followed,
     is_first: bool,
-    pause: Pause,
+    sleeper: Sleeper,
     has_failed: bool,
 }
 
@@ -179,7 +179,7 @@ impl Diffs {
     ///
     /// Same as [`Host::news`].
     pub fn news(&mut self) -> Result<News, Error> {
-        self.pause.new_news(&self.host)
+        self.sleeper.new_news(&self.host)
     }
 
     /// Returns the next difference, or `None` if there is none now. An event loop then waits for a
@@ -191,7 +191,7 @@ impl Diffs {
     pub fn try_next(&mut self) -> Result<Option<Diff>, Error> {
         // Check before reading. Otherwise a write between the read and the close would be missed.
         let open = self.host.check_open();
-        let mut diff = self.followed.update(&self.host, self.pause.number(), |_| ())?;
+        let mut diff = self.followed.update(&self.host, self.sleeper.number(), |_| ())?;
         if std::mem::take(&mut self.is_first) {
             diff = Diff { added: self.followed.entries().collect(), ..Diff::default() };
         }
@@ -207,7 +207,7 @@ impl Diffs {
         let end = Instant::now().checked_add(timeout);
         loop {
             let next = self.try_next()?;
-            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+            if next.is_some() || !self.sleeper.until_news(&self.host, end)? {
                 return Ok(next);
             }
         }

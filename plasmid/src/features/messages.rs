@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::sys::Instant;
 use crate::wait::news::News;
-use crate::wait::pause::Pause;
+use crate::wait::sleeper::Sleeper;
 
 /// The number of messages that a reader takes from the host at once.
 const PAGE_SIZE: usize = 64;
@@ -84,8 +84,8 @@ impl Host {
         let mut writing = self.lock().begin_fresh_write()?;
         let reader = writing.host.subscribe(prefix.as_ref());
         self.lock().end_write(writing);
-        let (page, pause) = Default::default();
-        Ok(Messages { host: self.clone(), reader, page, pause, has_failed: false })
+        let (page, sleeper) = Default::default();
+        Ok(Messages { host: self.clone(), reader, page, sleeper, has_failed: false })
     }
 }
 
@@ -99,7 +99,7 @@ pub struct Messages {
     host: Host,
     reader: ReaderId,
     page: vec::IntoIter<Message>,
-    pause: Pause,
+    sleeper: Sleeper,
     has_failed: bool,
 }
 
@@ -117,7 +117,7 @@ impl Messages {
     ///
     /// Same as [`Host::news`].
     pub fn news(&mut self) -> Result<News, Error> {
-        self.pause.new_news(&self.host)
+        self.sleeper.new_news(&self.host)
     }
 
     /// Returns the next message, or `None` if there is none now. An event loop then waits for a
@@ -140,7 +140,7 @@ impl Messages {
         let is_idle = self.page.len() == 0;
         if is_idle {
             lock.wakeups.arm_readers();
-            if let Some(number) = self.pause.number() {
+            if let Some(number) = self.sleeper.number() {
                 lock.with_interests(|all| all.await_messages(number, self.reader));
             }
         }
@@ -173,7 +173,7 @@ impl Messages {
         let end = Instant::now().checked_add(timeout);
         loop {
             let next = self.try_next()?;
-            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+            if next.is_some() || !self.sleeper.until_news(&self.host, end)? {
                 return Ok(next);
             }
         }

@@ -11,7 +11,7 @@ use crate::features::changes::Changes;
 use crate::host::Host;
 use crate::sys::Instant;
 use crate::wait::news::News;
-use crate::wait::pause::Pause;
+use crate::wait::sleeper::Sleeper;
 
 /// The number of changes that a reader buffers. Each can hold a value of a megabyte.
 const PAGE_SIZE: usize = 64;
@@ -40,7 +40,7 @@ impl Host {
             cursor: None,
             page: None,
             position: 0,
-            pause: Pause::default(),
+            sleeper: Sleeper::default(),
             has_failed: false,
         }
     }
@@ -61,7 +61,7 @@ pub struct Watch {
     page: Option<Arc<Changes>>,
     /// The number of changes of `page` that have been yielded.
     position: usize,
-    pause: Pause,
+    sleeper: Sleeper,
     has_failed: bool,
 }
 
@@ -105,7 +105,7 @@ impl Watch {
 
     /// Makes the next read start at the reader's own cursor.
     fn forget_sleep(&self) {
-        if let Some(reader) = self.pause.number()
+        if let Some(reader) = self.sleeper.number()
             && !self.host.is_inherited()
         {
             self.host.lock().with_interests(|all| all.rise(reader));
@@ -123,7 +123,7 @@ impl Watch {
     pub fn latest_cursor(&self) -> Option<Vec<u8>> {
         if self.page.is_none()
             && !self.host.is_inherited()
-            && let Some(reader) = self.pause.number()
+            && let Some(reader) = self.sleeper.number()
             && let Some(skip_to) = self.host.lock().with_interests(|all| all.skip_of(reader))
         {
             return Some(skip_to);
@@ -144,7 +144,7 @@ impl Watch {
     ///
     /// Same as [`Host::news`].
     pub fn news(&mut self) -> Result<News, Error> {
-        self.pause.new_news(&self.host)
+        self.sleeper.new_news(&self.host)
     }
 
     /// Returns the next change, or `None` if there is none now. An event loop then waits for a
@@ -182,7 +182,7 @@ impl Watch {
 
     fn page_at_cursor(&self) -> Result<Changes, Error> {
         let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
-        self.host.next_changes_for(self.pause.number(), self.cursor.as_deref(), PAGE_SIZE, filter)
+        self.host.next_changes_for(self.sleeper.number(), self.cursor.as_deref(), PAGE_SIZE, filter)
     }
 
     /// Returns the next changes, or none. A binding calls this instead of
@@ -207,7 +207,7 @@ impl Watch {
         let end = Instant::now().checked_add(timeout);
         loop {
             let next = self.try_next()?;
-            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+            if next.is_some() || !self.sleeper.until_news(&self.host, end)? {
                 return Ok(next);
             }
         }

@@ -1,6 +1,6 @@
 //! The registry of pending *waits*: calls that block until peers confirm this host's data.
 //!
-//! A wait that has timed out or was cancelled is *paused*: it stays pending for a while without a
+//! A wait that has timed out or was cancelled is *detached*: it stays pending for a while without a
 //! caller. So the peers are still asked, and the next call can resume it. Otherwise each of many
 //! short calls would ask anew, and would end before the answer arrives.
 
@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use crate::receipts::goal::Goal;
 
-/// For how long a wait stays paused.
-const MAX_PAUSE: Duration = Duration::from_secs(10);
+/// For how long a wait stays detached.
+const MAX_DETACHED_TIME: Duration = Duration::from_secs(10);
 
-/// The maximum number of paused waits. A further one ends the oldest.
-const MAX_PAUSED: usize = 64;
+/// The maximum number of detached waits. A further one ends the oldest.
+const MAX_DETACHED_WAITS: usize = 64;
 
 /// The pending waits of one host.
 #[derive(Debug, Default)]
@@ -28,13 +28,13 @@ pub(crate) struct Waiters {
     len: AtomicUsize,
     waiting: Mutex<Vec<Arc<Goal>>>,
     /// Oldest first. Their goals are also in `waiting`. Lock this first, if both are needed.
-    paused: Mutex<Vec<PausedWait>>,
+    detached: Mutex<Vec<DetachedWait>>,
 }
 
 #[derive(Debug)]
-struct PausedWait {
+struct DetachedWait {
     goal: Arc<Goal>,
-    /// The time of the first tick during the pause.
+    /// The time of the first tick without a caller.
     since: Option<Duration>,
 }
 
@@ -66,34 +66,34 @@ impl Waiters {
     }
 
     /// Keeps a wait pending, although its caller is gone.
-    pub(crate) fn pause(&self, goal: Arc<Goal>) {
-        let mut paused = self.paused();
-        if paused.len() == MAX_PAUSED {
-            self.unregister(&paused.remove(0).goal);
+    pub(crate) fn detach(&self, goal: Arc<Goal>) {
+        let mut detached = self.detached();
+        if detached.len() == MAX_DETACHED_WAITS {
+            self.unregister(&detached.remove(0).goal);
         }
-        paused.push(PausedWait { goal, since: None });
+        detached.push(DetachedWait { goal, since: None });
     }
 
-    /// Takes over a paused wait that covers all that `wanted` needs.
+    /// Takes over a detached wait that covers all that `wanted` needs.
     pub(crate) fn resume(&self, wanted: &Goal) -> Option<Arc<Goal>> {
-        let mut paused = self.paused();
-        let position = paused.iter().position(|wait| wait.goal.is_repeated_by(wanted))?;
-        Some(paused.remove(position).goal)
+        let mut detached = self.detached();
+        let position = detached.iter().position(|wait| wait.goal.is_repeated_by(wanted))?;
+        Some(detached.remove(position).goal)
     }
 
-    /// Ends the waits that have been paused for too long. Returns whether there were any.
-    pub(crate) fn end_long_pauses(&self, now: Duration) -> bool {
-        let mut paused = self.paused();
-        let count = paused.len();
-        paused.retain_mut(|wait| {
+    /// Ends the waits that have been detached for too long. Returns whether there were any.
+    pub(crate) fn end_old_detached(&self, now: Duration) -> bool {
+        let mut detached = self.detached();
+        let count = detached.len();
+        detached.retain_mut(|wait| {
             let since = *wait.since.get_or_insert(now);
-            let is_over = now.abs_diff(since) >= MAX_PAUSE;
+            let is_over = now.abs_diff(since) >= MAX_DETACHED_TIME;
             if is_over {
                 self.unregister(&wait.goal);
             }
             !is_over
         });
-        paused.len() < count
+        detached.len() < count
     }
 
     /// Whether any wait is pending. This runs for every gossip message, so it takes no lock.
@@ -115,7 +115,7 @@ impl Waiters {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn paused(&self) -> MutexGuard<'_, Vec<PausedWait>> {
-        self.paused.lock().unwrap_or_else(PoisonError::into_inner)
+    fn detached(&self) -> MutexGuard<'_, Vec<DetachedWait>> {
+        self.detached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -114,7 +114,7 @@ impl Host {
             _ => Goal { writes: Some(self.waiters().writes()), ..Goal::new(quorum) },
         })?;
         let mut waiting = match self.waiters().resume(&goal) {
-            Some(paused) => self.wait_for(paused),
+            Some(detached) => self.wait_for(detached),
             None => self.announce_wait(goal),
         };
         *waiting.may_be_repeated.get_mut() = true;
@@ -382,7 +382,7 @@ impl Drop for WaitSeen {
             return;
         }
         if *self.may_be_repeated.get_mut() {
-            self.host.waiters().pause(self.goal.clone());
+            self.host.waiters().detach(self.goal.clone());
         } else {
             self.host.waiters().unregister(&self.goal);
         }

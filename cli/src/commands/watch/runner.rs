@@ -22,7 +22,7 @@ const HANG: Duration = Duration::from_secs(30);
 /// The time that a program gets to end by itself after its time limit.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// The longest pause between two looks at the program.
+/// The longest delay between two looks at the program.
 const STEP: Duration = Duration::from_millis(50);
 
 pub(super) struct Runner<'a> {

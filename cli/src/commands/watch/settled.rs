@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use plasmid::{Change, Diff, Origin};
 
-/// A burst that never pauses ends after this many times the pause.
-const MAX_PAUSES: u32 = 10;
+/// A burst that never settles ends after this many times the quiet time.
+const MAX_QUIET_TIMES: u32 = 10;
 
-/// The first and the longest pause before a failed report is repeated.
+/// The first and the longest delay before a failed report is repeated.
 const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 
 /// A member and its key. A shared key has the empty member.
@@ -17,7 +17,7 @@ type Name = (Arc<[u8]>, Arc<[u8]>);
 type Keys = BTreeMap<Name, Arc<[u8]>>;
 
 pub(super) struct Settled {
-    pause: Duration,
+    quiet_time: Duration,
     /// The keys as of the last report. They outlive a visitor, so a reconnect is no change.
     reported: Keys,
     current: Keys,
@@ -25,14 +25,14 @@ pub(super) struct Settled {
     burst: Option<(Instant, Instant)>,
     /// The keys of the reports that have failed since then. Those may have had some effect.
     failed: BTreeSet<Name>,
-    /// The time of the last failure, and the pause after it.
+    /// The time of the last failure, and the delay after it.
     retry: Option<(Instant, Duration)>,
 }
 
 impl Settled {
-    pub(super) const fn new(pause: Duration) -> Self {
+    pub(super) const fn new(quiet_time: Duration) -> Self {
         Settled {
-            pause,
+            quiet_time,
             reported: Keys::new(),
             current: Keys::new(),
             burst: None,
@@ -62,10 +62,11 @@ impl Settled {
 
     /// The time until a report is due.
     pub(super) fn left(&self, now: Instant) -> Duration {
-        let retry = self.retry.map_or(Duration::MAX, |(at, pause)| pause.saturating_sub(now - at));
+        let retry = self.retry.map_or(Duration::MAX, |(at, delay)| delay.saturating_sub(now - at));
         self.burst.map_or(retry, |(first, last)| {
-            let longest = self.pause.saturating_mul(MAX_PAUSES).saturating_sub(now - first);
-            self.pause.saturating_sub(now - last).min(longest)
+            let longest =
+                self.quiet_time.saturating_mul(MAX_QUIET_TIMES).saturating_sub(now - first);
+            self.quiet_time.saturating_sub(now - last).min(longest)
         })
     }
 
@@ -99,10 +100,10 @@ impl Settled {
     }
 
     pub(super) fn on_failed(&mut self, now: Instant) {
-        let pause = self.retry.map_or(RETRY.0, |(_, pause)| RETRY.1.min(2 * pause));
+        let delay = self.retry.map_or(RETRY.0, |(_, delay)| RETRY.1.min(2 * delay));
         self.failed = self.changed().into_iter().cloned().collect();
         self.burst = None;
-        self.retry = Some((now, pause));
+        self.retry = Some((now, delay));
     }
 }
 
@@ -111,8 +112,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_burst_ends_after_a_pause_or_ten_of_them_with_its_net_effect() -> Result<(), plasmid::Error>
-    {
+    fn a_burst_ends_after_a_quiet_time_or_ten_of_them_with_its_net_effect()
+    -> Result<(), plasmid::Error> {
         let host = plasmid::Host::new("a", plasmid::Config::default())?;
         let start = Instant::now();
         let second = Duration::from_secs(1);

@@ -32,13 +32,13 @@ pub(super) struct Addresses {
     borrowed: Option<u16>,
     named: NamedPorts,
     /// The time until which a node that has knocked can take the port.
-    paused_until: Duration,
+    yields_until: Duration,
 }
 
 impl Addresses {
     pub(super) fn new(own: OwnAddresses, port: Option<u16>, named_port: Option<u16>) -> Self {
         let named = NamedPorts::new(named_port);
-        Addresses { own, port, borrowed: None, named, paused_until: Duration::ZERO }
+        Addresses { own, port, borrowed: None, named, yields_until: Duration::ZERO }
     }
 
     /// A card with only the addresses and the ports.
@@ -103,14 +103,14 @@ impl Addresses {
         let is_knock = is_wordless && !link.is_outbound() && link.ends.is_local();
         if is_knock && self.borrowed == Some(link.ends.local.port()) {
             self.borrowed = None;
-            self.paused_until = cx.now + TICK;
+            self.yields_until = cx.now + TICK;
             cx.out.extend([Command::Act(Action::GiveBack), Command::ReadCards]);
         }
     }
 
     /// A node that still waits for its seeds may borrow too, because they may be waiting for it.
     pub(super) fn on_tick(&self, may_borrow: bool, cx: &mut Context) {
-        let may_borrow = may_borrow && self.paused_until <= cx.now;
+        let may_borrow = may_borrow && self.yields_until <= cx.now;
         if may_borrow && let Some(lowest) = self.borrowed.or(self.port) {
             let lower = FIRST_PORT..lowest;
             let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());

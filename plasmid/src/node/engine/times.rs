@@ -211,8 +211,8 @@ pub(super) const GRACE: Duration = scale(PROMPT, 5, 4);
 /// A closing node that may lose something waits this long for a peer to answer.
 pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 
-/// A hand-over that has begun may pause this long. That is enough to replace its connection.
-pub(super) const HAND_OVER_PAUSE: Duration = scale(HAND_OVER, 4, 1);
+/// A hand-over that has begun may stall this long. That is enough to replace its connection.
+pub(super) const HAND_OVER_STALL: Duration = scale(HAND_OVER, 4, 1);
 
 /// The longest hand-over of data that this machine keeps. Docker kills a process after ten seconds.
 pub(super) const LONG_HAND_OVER: Duration = scale(TICK, 8, 1);

@@ -16,7 +16,7 @@ use crate::sys::file_system::{Access, FileSystem, Kind};
 /// A newer process also claims (locks) an old file, to take over its keys. It has no file of its
 /// own until it has read them, and these looks give it the time for that.
 const LOOKS: u32 = 200;
-const PAUSE: Duration = Duration::from_millis(50);
+const DELAY: Duration = Duration::from_millis(50);
 
 /// Fails if old files stay claimed, although no newer process runs that could have claimed them.
 pub(super) fn check_absent(place: &Directory) -> Result<(), Error> {
@@ -30,7 +30,7 @@ pub(super) fn check_absent(place: &Directory) -> Result<(), Error> {
         if !has_claim(&old) || has_claim(&newer) {
             return Ok(());
         }
-        fs.sleep(PAUSE);
+        fs.sleep(DELAY);
     }
     let text = "a running process of plasmid 0.1.2 or older keeps its keys there: upgrade that \
                 process to 0.1.5 first, or stop it";

@@ -528,7 +528,7 @@ fn peers_can_get_only_one_add_that_the_directory_lacks() {
         while total() == 0 && !threads[0].is_finished() {
             thread::yield_now();
         }
-        // The pause only gives the other threads a chance to break the rule.
+        // The delay only gives the other threads a chance to break the rule.
         thread::sleep(Duration::from_millis(20));
         assert_eq!(total(), 1);
     });

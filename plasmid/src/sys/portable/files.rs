@@ -106,10 +106,10 @@ fn is_writable(path: &Path) -> bool {
 /// Repeats `work` for a quarter of a second while its file may be in use. Virus scanners and
 /// indexers open files briefly, and a deleted file denies access until its last handle is closed.
 fn patiently<T>(work: impl Fn() -> io::Result<T>) -> io::Result<T> {
-    for pause in 0..8 {
+    for attempt in 0..8 {
         match work().map_err(|error| (error.raw_os_error(), error)) {
             Err((code, _)) if code == Some(ACCESS_DENIED) || is_held(code) => {
-                thread::sleep(Duration::from_millis(1 << pause));
+                thread::sleep(Duration::from_millis(1 << attempt));
             }
             result => return result.map_err(|(_, error)| error),
         }

@@ -35,11 +35,11 @@ struct Source {
 }
 
 impl Source {
-    /// Whether to look up again. With `is_eager`, the pause doubles from one tick up to eight.
+    /// Whether to look up again. With `is_eager`, the delay doubles from one tick up to eight.
     fn is_due(&self, is_eager: bool, now: Duration) -> bool {
         let backoff = TICK * (1 << self.lookups.saturating_sub(1).min(3));
-        let pause = if is_eager { backoff } else { 2 * SLOW_RETRY };
-        !self.is_running && self.started_at.is_none_or(|at| at + pause <= now)
+        let delay = if is_eager { backoff } else { 2 * SLOW_RETRY };
+        !self.is_running && self.started_at.is_none_or(|at| at + delay <= now)
     }
 }
 

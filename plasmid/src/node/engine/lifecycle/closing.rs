@@ -32,7 +32,7 @@ use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::closing::outlook::{ClosingView, Outlook, PeerOutlook, Stake};
 use crate::node::engine::times::{
-    GRACE, HAND_OVER, HAND_OVER_PAUSE, LONG_HAND_OVER, MAX_HAND_OVER, TICK,
+    GRACE, HAND_OVER, HAND_OVER_STALL, LONG_HAND_OVER, MAX_HAND_OVER, TICK,
 };
 use crate::receipts::goal::Goal;
 use crate::receipts::quorum::Quorum;
@@ -252,7 +252,7 @@ impl Wait {
             Stake::Copies => LONG_HAND_OVER,
             Stake::Loss => MAX_HAND_OVER,
         };
-        let ends_at = self.moved_at.map_or(self.started_at + HAND_OVER, |at| at + HAND_OVER_PAUSE);
+        let ends_at = self.moved_at.map_or(self.started_at + HAND_OVER, |at| at + HAND_OVER_STALL);
         let patience = limit.min(ends_at.saturating_sub(self.started_at));
         let waited = cx.now.saturating_sub(self.started_at);
         // A supervisor may kill the process before the final warning.

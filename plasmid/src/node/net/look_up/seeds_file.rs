@@ -28,9 +28,9 @@ const MAX_NAMES: usize = 256;
 /// The maximum number of problems that are described. Further ones are only counted.
 const MAX_PROBLEMS: usize = 20;
 
-/// The time that the writer of a pipe has to finish, and the pause between two reads of it.
+/// The time that the writer of a pipe has to finish, and the delay between two reads of it.
 const PIPE_TIMEOUT: Duration = Duration::from_secs(2);
-const PIPE_PAUSE: Duration = Duration::from_millis(10);
+const PIPE_DELAY: Duration = Duration::from_millis(10);
 
 /// Fails if the seed is a file beyond the limit.
 pub(crate) fn check_size(seed: &Seed) -> Result<(), Error> {
@@ -78,7 +78,7 @@ fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
             Err(_) if is_late => {
                 return Err(io::Error::other("it is a pipe, and its writer does not close it"));
             }
-            _ => thread::sleep(PIPE_PAUSE),
+            _ => thread::sleep(PIPE_DELAY),
         }
     }
     if bytes.len() as u64 > MAX_BYTES {

@@ -119,7 +119,7 @@ fn the_writer_of_a_pipe_can_come_after_the_reader() {
     create_pipe(&path).expect("a pipe");
     std::thread::scope(|scope| {
         let reader = scope.spawn(|| read(&path, Duration::from_secs(60)));
-        // Without the pause, the test would pass for a reader that does not wait.
+        // Without the delay, the test would pass for a reader that does not wait.
         std::thread::sleep(Duration::from_millis(50));
         assert!(!reader.is_finished());
         fs::write(&path, "10.0.0.7").expect("a reader");

@@ -10,12 +10,12 @@ use crate::wake::interests::Number;
 
 /// The first wait creates both parts, so a reader that never waits costs writers nothing.
 #[derive(Debug, Default)]
-pub(crate) struct Pause {
+pub(crate) struct Sleeper {
     interest: Option<Arc<Interest>>,
     news: Option<News>,
 }
 
-impl Pause {
+impl Sleeper {
     /// The number under which the reader must say what it waits for, if it ever waits.
     pub(crate) fn number(&self) -> Option<Number> {
         self.interest.as_ref().map(|interest| interest.number)
