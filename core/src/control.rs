@@ -20,7 +20,7 @@ use crate::wire::short::ShortId;
 pub enum Control {
     /// Asks the peer to forward changes between the sender and all hosts except the listed ones.
     /// `None` withdraws the request.
-    Relay(Option<Vec<ShortId>>),
+    Forward(Option<Vec<ShortId>>),
     /// Tells the sender's place in the topology of connections between nodes.
     Notice(Notice),
     /// Asks whether the peer holds all changes so far.

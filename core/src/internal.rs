@@ -72,7 +72,7 @@ impl Host {
 
     /// Lets the host record all changes for pushes from now on, although it has no stream yet.
     pub fn record_changes(&mut self) {
-        self.relay_all_but(BTreeSet::new());
+        self.forward_all_but(BTreeSet::new());
         self.data.sinks.outbox.is_used = true;
     }
 
@@ -227,14 +227,14 @@ impl Host {
     }
 
     /// Stops recording the changes that this host receives, because no peer would get them.
-    pub const fn relay_nothing(&mut self) {
-        self.data.sinks.outbox.is_relaying = false;
+    pub const fn forward_nothing(&mut self) {
+        self.data.sinks.outbox.is_forwarding = false;
     }
 
     /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
-    pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
-        self.data.sinks.outbox.is_relaying = true;
-        self.data.sinks.outbox.unrelayed = peers;
+    pub fn forward_all_but(&mut self, peers: BTreeSet<u64>) {
+        self.data.sinks.outbox.is_forwarding = true;
+        self.data.sinks.outbox.unforwarded = peers;
     }
 
     // The shared map.

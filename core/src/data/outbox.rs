@@ -58,15 +58,15 @@ pub(crate) struct Outbox {
     /// Whether any stream of the host pushes. Otherwise nothing is recorded.
     pub(crate) is_used: bool,
     /// Whether changes that arrive from peers are recorded too.
-    pub(crate) is_relaying: bool,
-    /// The peers whose changes are not recorded even if `is_relaying` is set.
-    pub(crate) unrelayed: BTreeSet<ShortId>,
+    pub(crate) is_forwarding: bool,
+    /// The peers whose changes are not recorded even if `is_forwarding` is set.
+    pub(crate) unforwarded: BTreeSet<ShortId>,
 }
 
 impl Outbox {
     /// Whether the changes from this peer are recorded.
-    pub(crate) fn relays(&self, peer: ShortId) -> bool {
-        self.is_relaying && !self.unrelayed.contains(&peer)
+    pub(crate) fn forwards(&self, peer: ShortId) -> bool {
+        self.is_forwarding && !self.unforwarded.contains(&peer)
     }
 
     pub(crate) fn add(&mut self, item: Item) {

@@ -66,7 +66,7 @@ pub(super) struct Pushes {
 impl Pushes {
     pub(super) fn new(data: &mut Data) -> Self {
         data.sinks.outbox.is_used = true;
-        data.sinks.outbox.is_relaying = true;
+        data.sinks.outbox.is_forwarding = true;
         let sent = Mark::of(data);
         Pushes { sent, whole_since: sent, paid_at: 0, due: 0, untold: None }
     }

@@ -81,7 +81,7 @@ impl Host {
         let source = || Source { host: cx.peer, is_push: Extensions::has_push(message) };
         Applied {
             cx,
-            source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
+            source: (state.has_whole_copies() && sinks.outbox.forwards(cx.peer)).then(source),
             usage: if is_visitor {
                 state.shared_map.usage(state.shared())
             } else {

@@ -73,7 +73,8 @@ impl Acks {
         // acknowledgements.
         let Some(holds) = holds.filter(|_| known.generation == generation) else { return };
         // An entry that was replaced can be removed before the peer gets it. The peer then passes
-        // its version without the key. After any compaction, a relay can remove later entries too.
+        // its version without the key. After any compaction, a third host can remove later entries
+        // too.
         let is_intact = env.config.state.history && copies.own().gc_version == 0;
         let has_gossiper =
             Extensions::call(message).is_some() || Extensions::accepts_channels(message);

@@ -106,7 +106,7 @@ impl Fanout {
             seed: host.data.state.rng.u64(..),
             ..Context::default()
         };
-        let source = host.data.sinks.outbox.relays(Self::PEER).then_some(source);
+        let source = host.data.sinks.outbox.forwards(Self::PEER).then_some(source);
         let mut deadlines = Extensions::deadlines(push).unwrap_or_default();
         // The writer has the same clock, so the time that the push has waited is known.
         if let Some(written) = Extensions::time(push)

@@ -21,7 +21,7 @@ use crate::wire::extensions::Extensions;
 use crate::wire::flow::FlowReport;
 use crate::wire::message::{Kind, Writer};
 use crate::wire::notice::Notice;
-use crate::wire::push::{Features, MAX_DIRECT, Push, Relay};
+use crate::wire::push::{Features, ForwardRequest, MAX_DIRECT, Push};
 use crate::wire::short::ShortId;
 use crate::wire::time::Time;
 
@@ -60,8 +60,8 @@ pub struct Pusher {
     /// This end's latest *notice*, which tells its place in the tree of nodes that forward pushes.
     /// The next two fields are each end's latest request to forward. Each holds until replaced.
     notice: Option<Notice>,
-    relay: Relay,
-    peer_relay: Relay,
+    forward_request: ForwardRequest,
+    peer_request: ForwardRequest,
     /// The lag of this end, and what the two ends have last told each other.
     lag_ms: u64,
     told: Backlog,
@@ -96,8 +96,8 @@ impl Pusher {
             outgoing: Controls::default(),
             incoming: Controls::default(),
             notice: None,
-            relay: None,
-            peer_relay: None,
+            forward_request: None,
+            peer_request: None,
             lag_ms: 0,
             told: Backlog::default(),
             peer_backlog: Backlog::default(),
@@ -187,13 +187,13 @@ impl Pusher {
     /// A question is sent only after all changes. A list of suspected members gets its own push.
     pub fn send(&mut self, mut control: Control) -> bool {
         let is_new = match &mut control {
-            Control::Relay(direct) => {
+            Control::Forward(direct) => {
                 if let Some(direct) = direct {
                     direct.sort_unstable();
                     direct.dedup();
                     direct.truncate(MAX_DIRECT);
                 }
-                mem::replace(&mut self.relay, direct.clone()) != *direct
+                mem::replace(&mut self.forward_request, direct.clone()) != *direct
             }
             _ if !self.has_receipts() => false,
             Control::Notice(notice) => self.notice.replace(notice.clone()).as_ref() != Some(notice),
@@ -316,15 +316,15 @@ impl Pusher {
         mem::take(&mut self.needs_round)
     }
 
-    /// Sends a [`Control::Relay`].
-    pub fn set_relay(&mut self, direct: Option<Vec<ShortId>>) {
-        self.send(Control::Relay(direct));
+    /// Sends a [`Control::Forward`].
+    pub fn ask_to_forward(&mut self, direct: Option<Vec<ShortId>>) {
+        self.send(Control::Forward(direct));
     }
 
     /// If the peer has asked this host to forward changes: the ascending short ids of the hosts
     /// with which the peer exchanges pushes directly.
-    pub fn peer_relay(&self) -> Option<&[ShortId]> {
-        self.peer_relay.as_deref()
+    pub fn peer_request(&self) -> Option<&[ShortId]> {
+        self.peer_request.as_deref()
     }
 
     /// Handles the flags and control messages of a received push.
@@ -335,9 +335,9 @@ impl Pusher {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
-        if let Some(relay) = push.relay {
-            self.peer_relay.clone_from(&relay);
-            self.incoming.add(Control::Relay(relay));
+        if let Some(forward_request) = push.forward_request {
+            self.peer_request.clone_from(&forward_request);
+            self.incoming.add(Control::Forward(forward_request));
         }
         if self.has_receipts() {
             controls.into_iter().for_each(|control| self.incoming.add(control));
@@ -388,14 +388,14 @@ impl Pusher {
         }
         let has_updates = out.len() > start;
         let is_complete = !self.cursor.is_behind(data);
-        let mut relay = None;
+        let mut forward_request = None;
         let mut notice = None;
         let mut question = None;
         let mut receipt = None;
         let is_due = |it: &Control| is_complete || !matches!(it, Control::Question(_));
         while let Some(control) = self.outgoing.take(is_due) {
             match control {
-                Control::Relay(it) => relay = Some(it),
+                Control::Forward(it) => forward_request = Some(it),
                 Control::Notice(it) => notice = Some(it),
                 Control::Question(it) => question = Some(it),
                 Control::Receipt(it) => receipt = Some(it),
@@ -410,7 +410,7 @@ impl Pusher {
             is_answer: must_answer && self.has_receipts(),
             cuts_round: false,
             has_more: backlog.has_more,
-            relay,
+            forward_request,
         };
         let has_sections = notice.is_some() || question.is_some() || receipt.is_some();
         let has_flags = push != Push { has_more: backlog.has_more, ..Push::default() };

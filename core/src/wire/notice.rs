@@ -1,6 +1,6 @@
 //! The message sections in which a node tells a peer where it stands in the *layout*: the tree
-//! along which nodes forward *pushes* (messages with new changes). A node's *relay* is its parent
-//! there. This crate only encodes and decodes the sections.
+//! along which nodes forward *pushes* (messages with new changes). This crate only encodes and
+//! decodes the sections.
 //!
 //! ```text
 //! notice     := <flags (Byte)> <ShortId>*
@@ -20,11 +20,11 @@ use crate::wire::short::ShortId;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Notice {
-    /// The sender's relay, the relay of that one, and so on.
+    /// The sender's parent, the parent of that one, and so on.
     pub path: Vec<ShortId>,
-    /// Whether the receiver should keep pinging the sender's relay.
+    /// Whether the receiver should keep pinging the sender's parent.
     pub wants_guard: bool,
-    /// Whether the receiver's relay does not answer the sender.
+    /// Whether the receiver's parent does not answer the sender.
     pub is_warning: bool,
     /// Whether the sender closes the connection, because it has too many connections.
     pub is_full: bool,

@@ -36,8 +36,8 @@ const FEATURES_LEN: usize = 3;
 
 /// The flags in the section `push`.
 const ASKS_FOR_ROUND: u8 = 1;
-const STARTS_RELAY: u8 = 2;
-const ENDS_RELAY: u8 = 4;
+const STARTS_FORWARDING: u8 = 2;
+const ENDS_FORWARDING: u8 = 4;
 const PING: u8 = 8;
 const ANSWER: u8 = 16;
 const CUTS_ROUND: u8 = 32;
@@ -46,14 +46,14 @@ const HAS_MORE: u8 = 64;
 /// The rules that a stream with pushes checks, beyond those of the decoder.
 const NOT_AN_ACK: &str = "a push is not an Ack, or asks for an answer";
 const BAD_PEERS: &str = "a push lists too many peers, or not in order";
-const BAD_RELAY: &str = "a push has a contradictory request to relay";
+const BAD_FORWARDING: &str = "a push has a contradictory request to relay";
 
 /// The maximum number of short ids in the section `push`.
 pub(crate) const MAX_DIRECT: usize = 1024;
 
 /// A request that the receiver forward changes to and from the sender. `Some` has the ascending
 /// short ids of the peers that the sender reaches directly. `None` withdraws the request.
-pub(crate) type Relay = Option<Vec<ShortId>>;
+pub(crate) type ForwardRequest = Option<Vec<ShortId>>;
 
 /// How much a round may carry. An end *cuts* a round short rather than send more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,8 +78,8 @@ pub(crate) struct Push {
     pub(crate) cuts_round: bool,
     /// Whether further changes wait for this stream at the sender.
     pub(crate) has_more: bool,
-    /// The sender's new request to relay changes, if it has changed.
-    pub(crate) relay: Option<Relay>,
+    /// The sender's new request to forward changes, if it has changed.
+    pub(crate) forward_request: Option<ForwardRequest>,
 }
 
 /// The section `features`: what one end of a stream announces about itself.
@@ -160,11 +160,11 @@ impl Push {
             }
             direct.push(short);
         }
-        let relay = match flags & (STARTS_RELAY | ENDS_RELAY) {
-            STARTS_RELAY => Some(Some(direct)),
-            ENDS_RELAY if direct.is_empty() => Some(None),
+        let forward_request = match flags & (STARTS_FORWARDING | ENDS_FORWARDING) {
+            STARTS_FORWARDING => Some(Some(direct)),
+            ENDS_FORWARDING if direct.is_empty() => Some(None),
             0 if direct.is_empty() => None,
-            _ => return Err(Error::Malformed(BAD_RELAY)),
+            _ => return Err(Error::Malformed(BAD_FORWARDING)),
         };
         let has = |flag| flags & flag > 0;
         Ok(Push {
@@ -173,22 +173,22 @@ impl Push {
             is_answer: has(ANSWER),
             cuts_round: has(CUTS_ROUND),
             has_more: has(HAS_MORE),
-            relay,
+            forward_request,
         })
     }
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
-        let (relay_flag, direct) = match &self.relay {
+        let (forward_flag, direct) = match &self.forward_request {
             None => (0, &[][..]),
-            Some(None) => (ENDS_RELAY, &[][..]),
-            Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
+            Some(None) => (ENDS_FORWARDING, &[][..]),
+            Some(Some(direct)) => (STARTS_FORWARDING, &direct[..]),
         };
         let flags = flag(self.asks_for_round, ASKS_FOR_ROUND)
             | flag(self.is_ping, PING)
             | flag(self.is_answer, ANSWER)
             | flag(self.cuts_round, CUTS_ROUND)
             | flag(self.has_more, HAS_MORE);
-        out.push(relay_flag | flags);
+        out.push(forward_flag | flags);
         out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
     }
 }

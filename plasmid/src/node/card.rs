@@ -9,10 +9,10 @@
 //! also 7527                      and on this port of these addresses, while no other node wants it
 //! named 7527 7530                nodes of its machine have named these default ports in `listen`
 //! mapped 5f0c2a91                the shared memory that the node uses: see `Mapped`
-//! push                           the card is that of a node, which accepts and relays pushes
+//! push                           the card is that of a node, which accepts and forwards pushes
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
-//! impaired                       it has lately stalled or refused an update, and relays last
+//! impaired                       it has lately stalled or refused an update, and ranks last
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```

@@ -496,7 +496,7 @@ impl Engine {
             }
             Sign::Lag(lag) if lag > self.freshness.told_lag() => self.turn_at = self.now,
             Sign::Control(control, before) => match control {
-                Control::Relay(direct) => self.layout.on_request(link, direct.as_deref(), cx.now),
+                Control::Forward(direct) => self.layout.on_request(link, direct.as_deref(), cx.now),
                 Control::Notice(notice) => {
                     self.layout.on_notice(&notice, cx);
                     self.links.on_notice(id, notice);
@@ -743,7 +743,7 @@ impl Engine {
         }
         let routes = self.layout.routes();
         let roster = self.membership.roster();
-        self.health.on_tick(routes.is_relaying(), roster, &self.links, self.now);
+        self.health.on_tick(routes.is_forwarding(), roster, &self.links, self.now);
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
         let knows_siblings = cx.phase.is_settled() || !self.discovery.has_pending_port(false, cx);

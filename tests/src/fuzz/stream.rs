@@ -22,9 +22,9 @@ pub const ROLES: [Role; 4] =
 pub fn run(pick: &mut Choices, roles: &[Role], max_steps: usize) -> Coverage {
     let (mut host, mut coverage) = (host::target(pick), Coverage::new());
     if pick.bool() {
-        host.relay_all_but([].into());
+        host.forward_all_but([].into());
     } else {
-        host.relay_nothing();
+        host.forward_nothing();
     }
     if pick.u8(..4) == 3 {
         let secret = Secret::new(SECRET).expect("32 bytes");

@@ -67,7 +67,7 @@ impl World {
                     exchange.enable_push(host)
                 }
                 if relays[end] {
-                    host.relay_all_but([].into());
+                    host.forward_all_but([].into());
                 }
             });
         }

@@ -69,7 +69,7 @@ fn the_fullest_push_fits_into_a_message() {
     let mut link = Link::agreed_with([sealing(), sealing()]);
     fill(&mut link.hosts[A], 5_000, 100);
     (0..5_000).for_each(|n| set_shared(&mut link.hosts[A], n.to_string(), [0; 100]));
-    link.stream.end().pusher_mut().expect("enabled").set_relay(Some((0..2_000).collect()));
+    link.stream.end().pusher_mut().expect("enabled").ask_to_forward(Some((0..2_000).collect()));
     let frames = link.settle();
     assert!(frames[0].len() > 247 << 10, "{} bytes", frames[0].len());
     assert!(link.has_arrived(A) && link.stream.rounds() == 1);

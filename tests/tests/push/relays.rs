@@ -10,7 +10,7 @@ use plasmid_tests::kit::{
 use plasmid_tests::world::map_of;
 
 fn requested(link: &mut Link, at: usize) -> Option<Vec<u64>> {
-    link.pusher(at).peer_relay().map(Vec::from)
+    link.pusher(at).peer_request().map(Vec::from)
 }
 
 #[test]
@@ -23,9 +23,9 @@ fn a_request_to_relay_is_sent_once_and_stays_until_it_changes() {
             (Some((0..2_000).collect()), Some((0..1_024).collect())),
             (None, None),
         ] {
-            link.pusher(from).set_relay(direct.clone());
+            link.pusher(from).ask_to_forward(direct.clone());
             assert_eq!(link.settle().len(), 1);
-            link.pusher(from).set_relay(direct);
+            link.pusher(from).ask_to_forward(direct);
             assert_eq!(link.settle().len(), 0);
             link.assert_pushes(from);
             assert_eq!((requested(&mut link, to), requested(&mut link, from)), (expected, None));
@@ -37,7 +37,7 @@ fn a_request_to_relay_is_sent_once_and_stays_until_it_changes() {
 fn a_request_to_relay_waits_for_the_agreement() {
     let mut link = Link::plain(Rounds::Many, Mode::Pull);
     link.enable(A);
-    link.pusher(A).set_relay(Some(vec![16]));
+    link.pusher(A).ask_to_forward(Some(vec![16]));
     link.round();
     link.enable(B);
     link.round();
@@ -47,7 +47,7 @@ fn a_request_to_relay_waits_for_the_agreement() {
 /// Returns a link whose responder relays to its initiator.
 fn relaying() -> Link {
     let mut link = Link::agreed();
-    link.hosts[B].relay_all_but([].into());
+    link.hosts[B].forward_all_but([].into());
     link
 }
 
@@ -99,7 +99,7 @@ fn only_a_relay_pushes_the_changes_of_others() {
     set(&mut x, "k", "v");
     tell(&mut link, &mut x);
     assert_eq!(relay(&mut link, |_| true), [""; 0]);
-    link.hosts[B].relay_all_but([].into());
+    link.hosts[B].forward_all_but([].into());
     set_shared(&mut x, "k", "v");
     tell(&mut link, &mut x);
     assert_eq!(link.settle().len(), 0, "`push` sends only the host's own writes");
@@ -178,7 +178,7 @@ fn a_notice_is_sent_once_with_all_its_flags() {
 #[test]
 fn a_relay_passes_over_the_changes_of_some_peers() {
     let mut link = Link::agreed();
-    link.hosts[B].relay_all_but([short(b"x")].into());
+    link.hosts[B].forward_all_but([short(b"x")].into());
     for mut origin in ["x", "y"].map(host) {
         set(&mut origin, "k", "v");
         tell(&mut link, &mut origin);

@@ -102,7 +102,7 @@ fn hosts_have_these_conversations() {
     });
     assert_conversation("relay", Mode::PushPull, &[A, B], |pair| {
         for (direct, cause) in [(Some(vec![16, 48]), "a asks."), (None, "a withdraws.")] {
-            pair.link.pusher(A).set_relay(direct);
+            pair.link.pusher(A).ask_to_forward(direct);
             pair.settle(cause);
         }
     });
@@ -127,7 +127,7 @@ fn check_input(vector: &Value, to: usize, round: &[u8], last: &[u8]) {
         Ok(()) => {
             assert!(vector["error"].is_null(), "{name} is not refused");
             assert!(pair.link.hosts[to].participant(b"p").is_some(), "{name} is not applied");
-            let relay = pair.link.pusher(to).peer_relay().map(hex_list);
+            let relay = pair.link.pusher(to).peer_request().map(hex_list);
             assert_eq!(json!(relay), vector["relay"], "{name}");
             let starts_round = to == A && !pair.link.transmit(to, usize::MAX).is_empty();
             assert_eq!(starts_round, vector["starts_round"], "{name}");

@@ -123,7 +123,7 @@ fn hosts_write_questions_receipts_and_doubts() {
 
 #[test]
 fn hosts_write_the_sections_of_relays() {
-    assert_section("push", &pushed(|pusher| pusher.set_relay(Some(vec![16, 32]))));
+    assert_section("push", &pushed(|pusher| pusher.ask_to_forward(Some(vec![16, 32]))));
     assert_section("behind", &pushed(|pusher| _ = pusher.set_lag(300)));
     let sent = |fill: fn(&mut Notice)| {
         let mut notice = Notice::default();
@@ -218,7 +218,7 @@ fn check(vector: &Value) {
             Control::Receipt(it) => receipt = Some(it),
             Control::Suspicions(it) => doubts = it,
             Control::Notice(it) => notice = Some(it),
-            Control::Relay(_) => {}
+            Control::Forward(_) => {}
         }
     }
     let (read, expected) = match number(vector, "tag") {

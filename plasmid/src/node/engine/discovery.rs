@@ -1,6 +1,6 @@
 //! Decides whom to *call* (connect to), and which connections to give up. A *seed* is a configured
-//! address of the cluster. A *relay* is a peer that forwards changes for this node. A connection is
-//! *spare* if nothing needs it any more. A node calls, in this order:
+//! address of the cluster. A *parent* is a peer that forwards changes for this node. A connection
+//! is *spare* if nothing needs it any more. A node calls, in this order:
 //!
 //! 1. the addresses whose connections have just ended;
 //! 2. the [local ports](scan) and the [`seeds`] that have not answered;
@@ -51,10 +51,10 @@ const MAX_CALLS: usize = 64;
 /// after a [`MOMENT`], and each further one takes four times as long.
 const MAX_RETRIES: u32 = 3;
 
-/// The number of possible relays to which a node stays connected.
-const RELAYS: usize = 2;
+/// The number of possible parents to which a node stays connected.
+const PARENTS: usize = 2;
 
-/// The number of seeds that a node without a relay calls.
+/// The number of seeds that a node without a parent calls.
 const SEEDS: usize = 3;
 
 /// The parts whose needs discovery serves.
@@ -410,7 +410,7 @@ impl Discovery {
                 let is_used = view.layout.uses(member.short) || view.liveness.watches(member.tag);
                 is_used || needed.contains(&member.tag)
             };
-            // No relay serves a peer that is no member or takes no pushes, so keep its connection.
+            // No parent serves a peer that is no member or takes no pushes, so keep its connection.
             let member = link.short.and_then(|short| cx.roster.with_short(short));
             let is_needed = !cx.phase.is_settled() || member.is_none_or(is_needed);
             let Some(needed_at) = self.needed_at.get_mut(&link.id) else { continue };
@@ -444,7 +444,7 @@ impl Discovery {
             || self.seeds.are_lost(&self.history)
     }
 
-    /// The members to call, unless a connection exists. It lists relays until [`RELAYS`] of them
+    /// The members to call, unless a connection exists. It lists parents until [`PARENTS`] of them
     /// are usable.
     fn needs<'a>(
         &'a self,
@@ -455,9 +455,9 @@ impl Discovery {
         let roster = cx.roster;
         let wishes = view.layout.wishes();
         let mut usable = Vec::new();
-        let relays = wishes.relays.iter().filter_map(|it| roster.with_short(*it));
-        let relays = relays.take_while(move |member| {
-            let is_needed = usable.len() < RELAYS;
+        let parents = wishes.parents.iter().filter_map(|it| roster.with_short(*it));
+        let parents = parents.take_while(move |member| {
+            let is_needed = usable.len() < PARENTS;
             if !usable.contains(&member.tag) && is_usable(member) {
                 usable.push(member.tag);
             }
@@ -467,7 +467,7 @@ impl Discovery {
         let is_adrift = wishes.is_adrift && self.seeds.addresses().next().is_some();
         let seed_count = if is_adrift { SEEDS } else { 0 };
         let seeds = roster.up().filter(|it| self.seeds.lead_to(&it.id, Some(it), &self.history));
-        relays
+        parents
             .chain(self.wanted.iter().filter_map(|id| roster.with_id(id)))
             .chain(view.liveness.successors().iter().filter_map(|tag| roster.get(*tag)))
             .chain(wishes.group.iter().filter_map(|it| roster.with_short(*it)))
@@ -479,7 +479,7 @@ impl Discovery {
         self.next_at = None;
         // Call nobody during a large download, as a round with another peer would repeat it. Also
         // wait while a new id of this node is not stored yet.
-        let is_loading = view.is_downloading || view.receipts.is_relay_delivering(view.layout, cx);
+        let is_loading = view.is_downloading || view.receipts.is_parent_delivering(view.layout, cx);
         let must_wait = rounds::focus(cx).is_some() || is_loading || view.identity.is_renaming();
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
             return None;

@@ -96,13 +96,13 @@ impl Fetches {
     }
 
     /// Whether no other fetch goes before one on `link` that begins at `began_at`. The earlier one
-    /// does. But each client has changes of its own, so it does not wait for a slow fetch.
+    /// does. But each child has changes of its own, so it does not wait for a slow fetch.
     fn goes_first(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
         let is_slow = |began_at: Duration| began_at + TOO_SLOW <= cx.now;
-        let is_client = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
+        let is_child = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
         let goes_before = |other: &Link| match (is_slow(began_at), is_slow(other.round_began_at)) {
-            (false, true) => is_client(link) && link.short != other.short,
-            (true, false) => !is_client(other) || link.short == other.short,
+            (false, true) => is_child(link) && link.short != other.short,
+            (true, false) => !is_child(other) || link.short == other.short,
             _ => (began_at, link.id) <= (other.round_began_at, other.id),
         };
         cx.links

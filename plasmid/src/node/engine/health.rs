@@ -137,7 +137,7 @@ impl Health {
 
     pub(super) fn on_tick(
         &mut self,
-        is_relaying: bool,
+        is_forwarding: bool,
         roster: &Roster,
         links: &Links,
         now: Duration,
@@ -145,7 +145,7 @@ impl Health {
         let is_linked = |tag| links.iter().any(|link| link.tag() == Some(tag));
         self.records.retain(|tag, _| roster.get(*tag).is_some() || is_linked(*tag));
         let impaired = roster.siblings().filter(|it| it.card.is_impaired);
-        self.local.on_tick(is_relaying, impaired.count(), now);
+        self.local.on_tick(is_forwarding, impaired.count(), now);
     }
 
     pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, now: Duration) -> Option<Command> {

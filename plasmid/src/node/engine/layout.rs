@@ -4,17 +4,17 @@
 //! The nodes of one machine are *siblings*, and form a *group*. A group's best-ranked member is its
 //! *gateway*. The gateways form further groups. To *call* a member is to connect to it.
 //!
-//! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
-//!    group, or else the next in line. A member that has lately stalled ranks last. The relays form
-//!    a tree, on which [changes travel](routes). A node is a *client* of its relay.
-//!    A node that is no live member keeps its relay while it has a backlog for it.
-//! 2. The members of a group that have the same relay push to each other *directly*.
-//! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
+//! 1. A node's *parent* is the nearest peer with a better [rank](plan). That is the gateway of its
+//!    group, or else the next in line. A member that has lately stalled ranks last. The parents
+//!    form a tree, on which [changes travel](routes). A node is a *child* of its parent.
+//!    A node that is no live member keeps its parent while it has a backlog for it.
+//! 2. The members of a group that have the same parent push to each other *directly*.
+//! 3. A node that reaches no better member takes any peer whose *path* of parents leads to one.
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
-//! 5. One *guard* keeps pinging each relay. If the relay is late, the guard warns the relay's
-//!    clients, which ping it too. A late peer counts for none of the rules.
-//! 6. Siblings that can share memory use their relay's *ring*, a buffer in shared memory, in place
-//!    of pushes to each other. The ring outlives that relay.
+//! 5. One *guard* keeps pinging each parent. If the parent is late, the guard warns the parent's
+//!    children, which ping it too. A late peer counts for none of the rules.
+//! 6. Siblings that can share memory use their parent's *ring*, a buffer in shared memory, in place
+//!    of pushes to each other. The ring outlives that parent.
 //!
 //! A node sends each peer a *notice* with its path, and with an *invitation* if the peer may enter
 //! its ring. After each change of the routes, a *round* (a full sync) delivers what was missed.
@@ -44,7 +44,7 @@ use crate::node::engine::times::{
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
 
-/// The maximum number of bridges of a node. Nodes that start together have no relays yet, so each
+/// The maximum number of bridges of a node. Nodes that start together have no parents yet, so each
 /// is a tree of its own. Bridges between all of them would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
@@ -67,7 +67,7 @@ impl<'a> Peer<'a> {
         !self.link.has_controls()
     }
 
-    /// Whether the peer can be a relay or a bridge. Late peers and non-members cannot.
+    /// Whether the peer can be a parent or a bridge. Late peers and non-members cannot.
     const fn counts(&self) -> bool {
         !self.is_late && !self.link.is_visitor
     }
@@ -76,7 +76,7 @@ impl<'a> Peer<'a> {
         if self.counts() { Some(&self.notice()?.path) } else { None }
     }
 
-    fn relay(&self) -> Option<ShortId> {
+    fn parent(&self) -> Option<ShortId> {
         self.notice()?.path.first().copied()
     }
 
@@ -88,13 +88,13 @@ impl<'a> Peer<'a> {
 /// The members with which the layout wants connections.
 #[derive(Debug, Default)]
 pub(super) struct Wishes {
-    /// The possible relays, best first. The node connects to two: a relay, and one to stand by.
-    pub(super) relays: Vec<ShortId>,
+    /// The possible parents, best first. The node connects to two: a parent, and one to stand by.
+    pub(super) parents: Vec<ShortId>,
     /// The members of the group that this node calls. The others call it.
     pub(super) group: Vec<ShortId>,
     /// The peers to call back once, which shows that their machines take calls.
     pub(super) unproven: Vec<ShortId>,
-    /// Whether the node has no relay, although several members rank above it or are late.
+    /// Whether the node has no parent, although several members rank above it or are late.
     pub(super) is_adrift: bool,
 }
 
@@ -105,16 +105,16 @@ pub(super) struct Layout {
     /// The connection that carries the pushes to each peer. Two nodes can have several.
     carriers: BTreeMap<ShortId, LinkId>,
     wishes: Wishes,
-    /// This node's relay, the relay of that one, and so on.
+    /// This node's parent, the parent of that one, and so on.
     path: Vec<ShortId>,
     bridges: BTreeSet<ShortId>,
     /// The path across one of the bridges. Notices append it to `path`.
     beyond: Vec<ShortId>,
-    /// The peer that guards this node's relay, if this node has no group to supply a guard.
+    /// The peer that guards this node's parent, if this node has no group to supply a guard.
     guard: Option<ShortId>,
-    /// The relays that this node guards.
+    /// The parents that this node guards.
     guarded: BTreeSet<ShortId>,
-    /// The peers whose relays are late.
+    /// The peers whose parents are late.
     warned: BTreeSet<ShortId>,
     /// This node's invitation to its ring.
     invitation: Option<Invitation>,
@@ -137,8 +137,8 @@ impl Layout {
         self.carriers.get(&peer).copied()
     }
 
-    pub(super) fn relay_link(&self) -> Option<LinkId> {
-        self.carrier(self.routes.relay?)
+    pub(super) fn parent_link(&self) -> Option<LinkId> {
+        self.carrier(self.routes.parent?)
     }
 
     /// The connections on the routes.
@@ -146,7 +146,7 @@ impl Layout {
         self.routes.peers.iter().filter_map(|peer| self.carrier(*peer))
     }
 
-    /// The connections with the peers that get pushes through the ring, with the relay first.
+    /// The connections with the peers that get pushes through the ring, with the parent first.
     pub(super) fn ring_readers(&self) -> impl Iterator<Item = LinkId> {
         self.routes.readers().filter_map(|peer| self.carrier(peer))
     }
@@ -161,18 +161,18 @@ impl Layout {
         self.routes.is_target(peer) || self.routes.plain.contains(&peer)
     }
 
-    /// Whether this node's relay lets it use a ring. A relay on this machine must share memory.
+    /// Whether this node's parent lets it use a ring. A parent on this machine must share memory.
     pub(super) fn allows_ring(&self) -> bool {
-        // Ignore a relay that does not outrank this node, because it is only temporary.
-        let relay = self.local_relay().filter(|relay| self.plan.preference(*relay).is_some());
-        relay.is_none_or(|relay| self.plan.shares_memory(relay))
+        // Ignore a parent that does not outrank this node, because it is only temporary.
+        let parent = self.local_parent().filter(|parent| self.plan.preference(*parent).is_some());
+        parent.is_none_or(|parent| self.plan.shares_memory(parent))
     }
 
-    pub(super) fn local_relay(&self) -> Option<ShortId> {
-        self.routes.relay.filter(|relay| self.plan.distance(*relay) == MACHINE)
+    pub(super) fn local_parent(&self) -> Option<ShortId> {
+        self.routes.parent.filter(|parent| self.plan.distance(*parent) == MACHINE)
     }
 
-    /// The relays that this node guards.
+    /// The parents that this node guards.
     pub(super) fn interests<'a>(&'a self, links: &'a Links) -> impl Iterator<Item = Interest> + 'a {
         let peers = self.guarded.iter().filter_map(|peer| links.get(self.carrier(*peer)?)?.tag());
         peers.map(|peer| Interest { peer, interval: GUARD, takes_pings: false })
@@ -217,10 +217,10 @@ impl Layout {
         }
     }
 
-    /// Handles a peer's request to relay. It is urgent if the peer is a new client, or has lost a
+    /// Handles a peer's request to forward. It is urgent if the peer is a new child, or has lost a
     /// `direct` peer, because it then misses pushes.
     pub(super) fn on_request(&mut self, link: &Link, direct: Option<&[ShortId]>, now: Duration) {
-        let before = link.short.and_then(|peer| self.routes.clients.get(&peer));
+        let before = link.short.and_then(|peer| self.routes.children.get(&peer));
         let is_less =
             |direct: &[ShortId]| before.is_some_and(|all| all.iter().all(|it| direct.contains(it)));
         if direct.is_none_or(is_less) { self.choose_soon(now) } else { self.choose_now() }
@@ -233,21 +233,22 @@ impl Layout {
             self.choose_now();
         }
         if notice.is_warning {
-            self.test(self.routes.relay, Duration::ZERO, cx);
+            self.test(self.routes.parent, Duration::ZERO, cx);
         }
     }
 
     /// Handles a connection that has become late, or timely again. A late one also causes a ping of
-    /// the relay, because a fault seldom hits only one connection.
+    /// the parent, because a fault seldom hits only one connection.
     pub(super) fn reroute(&mut self, is_late: bool, cx: &mut Context) {
         if !is_late {
             return self.choose_soon(cx.now);
         }
         self.choose_now();
-        self.test(self.routes.relay, Duration::ZERO, cx);
-        let relay = self.relay_link().and_then(|id| cx.links.get(id));
-        if relay.is_some_and(|link| cx.health.is_late(link.id) && !link.ends.is_local()) {
-            // Ping all peers at once, or the node would try one late peer after the other as relay.
+        self.test(self.routes.parent, Duration::ZERO, cx);
+        let parent = self.parent_link().and_then(|id| cx.links.get(id));
+        if parent.is_some_and(|link| cx.health.is_late(link.id) && !link.ends.is_local()) {
+            // Ping all peers at once, or the node would try one late peer after the other as
+            // parent.
             self.test(self.carriers.keys().copied(), GUARD, cx);
         }
     }
@@ -333,16 +334,16 @@ impl Layout {
     fn choose(&mut self, peers: &Peers<'_>, now: Duration) -> Vec<ShortId> {
         self.choose_at = None;
         let own = self.plan.own();
-        let relays = self.possible_relays(peers);
-        let relay = relays.first().copied();
-        let above = relay.and_then(|relay| peers[&relay].path()).unwrap_or_default();
-        // Cut off a loop. The relay's path can lead back here until it gets this node's notice.
+        let parents = self.possible_parents(peers);
+        let parent = parents.first().copied();
+        let above = parent.and_then(|parent| peers[&parent].path()).unwrap_or_default();
+        // Cut off a loop. The parent's path can lead back here until it gets this node's notice.
         let above = above.iter().copied().take_while(|member| *member != own);
-        self.path = relay.into_iter().chain(above).collect();
+        self.path = parent.into_iter().chain(above).collect();
 
         let mut bridges = self.find_bridges(peers);
         // Delay new bridges: until a change has reached all paths, one tree looks like two.
-        let must_wait = relay.is_some() && !bridges.is_subset(&self.bridges);
+        let must_wait = parent.is_some() && !bridges.is_subset(&self.bridges);
         let bridge_at = self.bridge_at.unwrap_or(now + PROPAGATION);
         self.bridge_at = if must_wait && now < bridge_at { Some(bridge_at) } else { None };
         bridges.retain(|peer| self.bridge_at.is_none() || self.bridges.contains(peer));
@@ -351,24 +352,24 @@ impl Layout {
         self.beyond = self.path_over_bridge(peers).unwrap_or_default();
 
         let routes = self.find_routes(peers);
-        let is_whole = relay == self.routes.relay && self.routes.direct.is_subset(&routes.direct);
-        if !is_whole && let Some(relay) = relay {
-            rounds.push(relay);
+        let is_whole = parent == self.routes.parent && self.routes.direct.is_subset(&routes.direct);
+        if !is_whole && let Some(parent) = parent {
+            rounds.push(parent);
         }
         rounds.extend(routes.peers.iter().filter(|peer| self.routes.reads_ring(**peer)));
         rounds.extend(self.routes.peers.iter().filter(|peer| routes.reads_ring(**peer)));
         self.routes = routes;
 
-        self.guard = if self.plan.group.is_empty() { relays.get(1).copied() } else { None };
+        self.guard = if self.plan.group.is_empty() { parents.get(1).copied() } else { None };
         self.guarded = self.find_guarded(peers);
-        let is_late = |relay| peers.get(&relay).is_some_and(|relay| relay.is_late);
-        let warned = peers.iter().filter(|(_, peer)| peer.relay().is_some_and(is_late));
+        let is_late = |parent| peers.get(&parent).is_some_and(|parent| parent.is_late);
+        let warned = peers.iter().filter(|(_, peer)| peer.parent().is_some_and(is_late));
         self.warned = warned.map(|(short, _)| *short).collect();
         rounds
     }
 
-    /// Returns the peers that rules 1 and 3 allow as the relay, with the best first.
-    fn possible_relays(&self, peers: &Peers<'_>) -> Vec<ShortId> {
+    /// Returns the peers that rules 1 and 3 allow as the parent, with the best first.
+    fn possible_parents(&self, peers: &Peers<'_>) -> Vec<ShortId> {
         let plan = &self.plan;
         let order = |(&short, peer): (&ShortId, &Peer<'_>)| {
             let path =
@@ -380,8 +381,8 @@ impl Layout {
                 None if leads_up => usize::MAX,
                 None => return None,
             };
-            let is_new = self.routes.relay != Some(short);
-            // A node that departs gets another rank. A new relay would fetch its backlog again.
+            let is_new = self.routes.parent != Some(short);
+            // A node that departs gets another rank. A new parent would fetch its backlog again.
             let must_stay = !is_new && peer.link.has_backlog() && !plan.has_seat();
             Some(((!must_stay, preference, path.len(), plan.distance(short), is_new), short))
         };
@@ -419,30 +420,31 @@ impl Layout {
         paths.filter(|path| path.last() < self.path.last()).min_by_key(|path| path.last().copied())
     }
 
-    /// Finds the direct peers by rule 2, and the clients by their requests.
+    /// Finds the direct peers by rule 2, and the children by their requests.
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
         let own = self.plan.own();
-        let relay = self.path.first().copied();
-        let is_direct = |peer: &Peer<'_>| relay.is_some() && !peer.is_late && peer.relay() == relay;
+        let parent = self.path.first().copied();
+        let is_direct =
+            |peer: &Peer<'_>| parent.is_some() && !peer.is_late && peer.parent() == parent;
         let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
-        let clients =
+        let children =
             peers.iter().filter_map(|(short, peer)| Some((*short, peer.link.request()?.into())));
-        let clients =
-            self.bridges.iter().map(|short| (*short, Vec::new())).chain(clients).collect();
+        let children =
+            self.bridges.iter().map(|short| (*short, Vec::new())).chain(children).collect();
         let plain = peers.iter().filter(|(_, it)| it.is_plain()).map(|(short, _)| *short).collect();
         let on_ring = self.invitation.map(|own| {
             let reads = |peer: &Peer<'_>| peer.invitation().is_some_and(|it| it.ring == own.ring);
             peers.iter().filter(|(_, peer)| reads(peer)).map(|(short, _)| *short).collect()
         });
-        let below = peers.iter().filter(|(_, it)| it.relay() == Some(own));
+        let below = peers.iter().filter(|(_, it)| it.parent() == Some(own));
         let below = below.map(|(short, _)| *short).collect();
         let routes =
-            Routes { own, relay, direct, clients, below, plain, on_ring, peers: Vec::new() };
+            Routes { own, parent, direct, children, below, plain, on_ring, peers: Vec::new() };
         let used = peers.iter().filter(|(short, it)| it.is_plain() || routes.is_target(**short));
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
-        peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
+        peers.sort_by_cached_key(|short| (self.plan.distance(*short), parent == Some(*short)));
         Routes { peers, ..routes }
     }
 
@@ -452,12 +454,12 @@ impl Layout {
     /// there. If it is frozen, the gateway steps in.
     fn find_ring_need(&self, peers: &Peers<'_>, cx: &Context) -> Option<RingNeed> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
-        let relay = self.local_relay();
+        let parent = self.local_parent();
         if !self.plan.has_sharer || !self.allows_ring() {
             return self.invitation.map(|_| RingNeed::Step(RingStep::Leave));
         }
-        let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));
-        let offer = sharing.and_then(|relay| peers[&relay].invitation());
+        let sharing = parent.filter(|parent| self.plan.shares_memory(*parent));
+        let offer = sharing.and_then(|parent| peers[&parent].invitation());
         if let Some(own) = self.invitation {
             let other = offer.filter(|offer| offer.ring != own.ring)?;
             return Some(RingNeed::Step(RingStep::Join(other)));
@@ -467,7 +469,7 @@ impl Layout {
             Some(RingNeed::Step(RingStep::Join(offer)))
         } else if self.plan.is_eldest && siblings().next().is_some() {
             Some(RingNeed::Step(RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) }))
-        } else if relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some()) {
+        } else if parent.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some()) {
             Some(RingNeed::StepIn)
         } else {
             None
@@ -489,30 +491,30 @@ impl Layout {
             && others.all(|card| !card.phase.is_settled() && card.mapped == Some(Mapped::Nothing))
     }
 
-    /// Returns the relays that this node guards (rule 5). In a group, the next in line guards
-    /// the relay, unless no member needs that relay.
+    /// Returns the parents that this node guards (rule 5). In a group, the next in line guards
+    /// the parent, unless no member needs that parent.
     fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
-        let Routes { relay, direct, .. } = &self.routes;
+        let Routes { parent, direct, .. } = &self.routes;
         let plan = &self.plan;
-        let stands_by = |peer: &Peer<'_>| !peer.is_late && peer.relay() == *relay;
+        let stands_by = |peer: &Peer<'_>| !peer.is_late && peer.parent() == *parent;
         let mut better = plan.group.iter().filter(|short| plan.preference(**short).is_some());
         let is_next = !better.any(|short| peers.get(short).is_some_and(stands_by));
         let is_near = |short| {
-            *relay == Some(short)
+            *parent == Some(short)
                 || direct.contains(&short)
                 || self.invitation.is_some() && plan.shares_memory(short)
         };
         let is_guard = is_next && !plan.group.is_empty() && !plan.others().all(is_near);
         let asking =
             peers.values().filter(|it| it.notice().is_some_and(|notice| notice.wants_guard));
-        let mut guarded = BTreeSet::from_iter(asking.filter_map(Peer::relay));
-        if is_guard && let Some(relay) = *relay {
-            guarded.insert(relay);
+        let mut guarded = BTreeSet::from_iter(asking.filter_map(Peer::parent));
+        if is_guard && let Some(parent) = *parent {
+            guarded.insert(parent);
         }
         guarded
     }
 
-    /// Gives a peer this node's notice, and its request to relay, which lists its direct peers.
+    /// Gives a peer this node's notice, and its request to forward, which lists its direct peers.
     fn tell(&self, link: LinkId, peer: ShortId, cx: &mut Context) {
         let mut notice = Notice::default();
         notice.path = [&self.path[..], &self.beyond].concat();
@@ -523,26 +525,26 @@ impl Layout {
         let request = if has_departed {
             // The node needs no more changes, and its receipts would wait behind them.
             None
-        } else if self.routes.relay == Some(peer) {
+        } else if self.routes.parent == Some(peer) {
             Some(self.routes.direct.iter().copied().collect())
         } else {
             self.bridges.contains(&peer).then(Vec::new)
         };
         cx.ask(Command::Send(link, Control::Notice(notice)));
-        cx.ask(Command::Send(link, Control::Relay(request)));
+        cx.ask(Command::Send(link, Control::Forward(request)));
     }
 
     fn find_wishes(&self, peers: &Peers<'_>) -> Wishes {
         let plan = &self.plan;
         let answers = |short: &ShortId| peers.get(short).is_none_or(|peer| !peer.is_late);
-        let candidates = plan.relays.iter().copied().filter(answers).take(MAX_CANDIDATES);
-        let others = self.possible_relays(peers).into_iter().take(2);
+        let candidates = plan.parents.iter().copied().filter(answers).take(MAX_CANDIDATES);
+        let others = self.possible_parents(peers).into_iter().take(2);
         let others = others.chain(self.path.iter().copied().filter(answers));
         Wishes {
-            relays: candidates.chain(others).collect(),
+            parents: candidates.chain(others).collect(),
             group: plan.mesh().filter(|it| plan.preference(*it).is_some()).collect(),
             is_adrift: self.path.is_empty()
-                && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_late)),
+                && (plan.parents.len() > 1 || peers.values().any(|peer| peer.is_late)),
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }
     }

@@ -40,8 +40,8 @@ const LOBBY: usize = 64;
 /// How much a full node needs a connection. The first field counts most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Worth {
-    /// Without this connection, the changes of all clients of two listeners would take a detour.
-    /// A client can use another listener instead.
+    /// Without this connection, the changes of all children of two listeners would take a detour.
+    /// A child can use another listener instead.
     pub(super) joins_gateways: bool,
     /// The peer gets pushes.
     pub(super) is_routed: bool,

@@ -6,7 +6,7 @@
 //!
 //! A node stores received keys with a delay. A *visitor* (a non-member, like the command line) has
 //! no disk, yet reports its write as done. So it asks for an answer only after the peer has stored.
-//! It leaves a large write to its relay, because each further peer would pass on another copy.
+//! It leaves a large write to its parent, because each further peer would pass on another copy.
 
 mod asking;
 mod seeking;
@@ -64,13 +64,15 @@ impl ReceiptService {
         self.asking.get(&link).is_some_and(Asking::is_busy)
     }
 
-    /// Whether this is a visitor that has written a lot, and its relay may still be receiving that
+    /// Whether this is a visitor that has written a lot, and its parent may still be receiving that
     /// or passing it on.
-    pub(super) fn is_relay_delivering(&self, layout: &Layout, cx: &Context) -> bool {
-        let Some(relay) = layout.relay_link().and_then(|id| cx.links.get(id)) else { return false };
-        // The relay's backlog can also come from others, and never end.
-        let patience = if relay.highest_lag() > BACKLOG { GIVE_UP } else { REPAIR_DELAY };
-        self.is_courier && relay.backlog_at.is_some_and(|at| cx.now < at + patience)
+    pub(super) fn is_parent_delivering(&self, layout: &Layout, cx: &Context) -> bool {
+        let Some(parent) = layout.parent_link().and_then(|id| cx.links.get(id)) else {
+            return false;
+        };
+        // The parent's backlog can also come from others, and never end.
+        let patience = if parent.highest_lag() > BACKLOG { GIVE_UP } else { REPAIR_DELAY };
+        self.is_courier && parent.backlog_at.is_some_and(|at| cx.now < at + patience)
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -197,7 +199,7 @@ impl ReceiptService {
             self.next_at = cx.now + PROPAGATION;
             return Ok(());
         }
-        let mut plan = SeekingPlan::new(self.is_relay_delivering(layout, cx));
+        let mut plan = SeekingPlan::new(self.is_parent_delivering(layout, cx));
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));

@@ -2,7 +2,7 @@
 //! changes. Asks for *rounds*, which sync two nodes over TCP, to bring what the ring has missed.
 //!
 //! A node that enters a ring lacks the earlier records. So a new node is ready only after a round
-//! with its *relay*, the node that forwards its changes, that began when both were in the ring.
+//! with its *parent*, the node that forwards its changes, that began when both were in the ring.
 
 mod outsiders;
 
@@ -230,8 +230,8 @@ impl Siblings {
         }
         let since = if let Entry::Waiting(since, _) = self.entry { since } else { cx.now };
         let has_failed = |it: &RosterEntry| it.card.mapped == Some(Mapped::Failed);
-        let relay = layout.local_relay().and_then(|short| cx.roster.with_short(short));
-        let can_enter = layout.allows_ring() && !relay.is_some_and(has_failed);
+        let parent = layout.local_parent().and_then(|short| cx.roster.with_short(short));
+        let can_enter = layout.allows_ring() && !parent.is_some_and(has_failed);
         let mut patience = if is_looking { Some(PROMPT) } else { None };
         if can_enter {
             let sharers = cx.roster.siblings().filter(|it| it.card.place.shares_memory);

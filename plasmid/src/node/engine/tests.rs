@@ -99,7 +99,7 @@ fn a_node_starts_at_most_fifty_rounds_a_second() {
 }
 
 #[test]
-fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
+fn a_parent_that_lags_gives_its_peers_more_time_and_steps_back() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
         let Bed { mut links, mut health, roster, .. } = Bed::new(1);
         let now = 3 * PROMPT;
@@ -112,7 +112,7 @@ fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
 }
 
 #[test]
-fn each_impaired_sibling_makes_a_relay_wait_longer_before_it_steps_back() {
+fn each_impaired_sibling_makes_a_parent_wait_longer_before_it_steps_back() {
     for (siblings, term) in [(0, 1), (1, 4), (2, 60), (9, 60)] {
         let mut local = LocalHealth::new(Rng::with_seed(1));
         let steps_back = |tick: &u32| {

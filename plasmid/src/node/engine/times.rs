@@ -1,7 +1,7 @@
 //! The times of the engine, each with its reason. All follow from [`MOMENT`], [`PROMPT`], [`TICK`]
 //! and the failure timeout. What is *late* depends on the measured [round trip](super::health). A
-//! *call* is an attempt to connect. A *relay* forwards changes for other nodes. A *watcher* pings a
-//! member, and *reports* its loss on its own *card*, the text that each node gossips.
+//! *call* is an attempt to connect. A *parent* forwards changes for other nodes. A *watcher* pings
+//! a member, and *reports* its loss on its own *card*, the text that each node gossips.
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ pub(super) fn scan_delay(members: usize) -> Duration {
 /// The peers that confirm a write get it this long before the others.
 pub(super) const CONFIRMERS_FIRST: Duration = scale(MOMENT, 1, 10);
 
-/// A change of relays reaches all members within this time, and so does a forwarded request to
+/// A change of parents reaches all members within this time, and so does a forwarded request to
 /// confirm a write.
 pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
 
@@ -97,7 +97,7 @@ pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
 /// The most further time for an answer that may wait behind a backlog.
 pub(super) const BEHIND_BACKLOG: Duration = scale(TICK, 2, 1);
 
-/// One node pings each relay at this interval, and warns the relay's other users if it is late.
+/// One node pings each parent at this interval, and warns its children if it is late.
 pub(super) const GUARD: Duration = scale(LATE, 2, 1);
 
 /// A peer that has been quiet for this long gets a ping, if changes arrive by another way.
@@ -106,10 +106,10 @@ pub(super) const QUIET: Duration = scale(TICK, 2, 1);
 /// A process that runs this much later than planned was paused.
 pub(super) const PAUSE: Duration = scale(PROMPT, 5, 4);
 
-/// Workers that start together slow their machine for this long, so a new relay would not help.
+/// Workers that start together slow their machine for this long, so a new parent would not help.
 pub(super) const WARM_UP: Duration = scale(FAILURE_TIMEOUT, 2, 1);
 
-/// A node that has stalled is the last choice as a relay for this long, in case the fault recurs.
+/// A node that has stalled is the last choice as a parent for this long, in case the fault recurs.
 pub(super) const DEMOTION: Duration = scale(FAILURE_TIMEOUT, 60, 1);
 
 // Liveness.

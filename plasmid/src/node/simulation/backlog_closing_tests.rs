@@ -260,7 +260,7 @@ fn a_writer_that_closes_or_waits_sends_its_backlog_over_its_uplink_once() {
 }
 
 #[test]
-fn a_node_that_departs_keeps_pushing_its_backlog_to_its_relay() {
+fn a_node_that_departs_keeps_pushing_its_backlog_to_its_parent() {
     for centre in 3..=7 {
         let mut run = Run::new(Life { centre, rate: 500_000, ..UPLINK }, 1);
         let echo = |run: &Run| run.cluster.network.bottlenecks[1].carried;
@@ -268,20 +268,20 @@ fn a_node_that_departs_keeps_pushing_its_backlog_to_its_relay() {
         run.write(centre, 800);
         run.cluster.advance(600 * MS);
         assert_eq!(run.cluster.close_node(centre).1, [""; 0], "{centre}");
-        // A new relay would send the node its own backlog, as that arrives from the old one.
+        // A new parent would send the node its own backlog, as that arrives from the old one.
         assert!(echo(&run) - before < run.needed() / 10, "{centre} {}", echo(&run) - before);
     }
 }
 
 #[test]
-fn a_close_waits_for_a_relay_that_is_slow_but_moving() {
+fn a_close_waits_for_a_parent_that_is_slow_but_moving() {
     let mut cluster = Cluster::switched_off(4, 1, 1);
     cluster.nodes[3].port = None;
     cluster.nodes[3].place.zone = Some("office".into());
-    // With this delay, the relay's queue does not make it late, so it stays the relay.
+    // With this delay, the parent's queue does not make it late, so it stays the parent.
     cluster.network.delay = 50 * MS;
     let mut cluster = cluster.settle_in_order(0..4);
-    // The relay needs 30 seconds for the writes, and each other peer six.
+    // The parent needs 30 seconds for the writes, and each other peer six.
     cluster.network.bandwidth = 1_000_000;
     cluster.network.machines[0].zone = 1;
     cluster.network.bottlenecks =
@@ -500,7 +500,7 @@ fn a_long_close_says_why_and_ends_after_five_minutes() {
 }
 
 #[test]
-fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_relay() {
+fn a_closing_writer_gets_its_backlog_past_a_frozen_or_slow_parent() {
     for is_frozen in [true, false] {
         let mut cluster = Cluster::switched_off(4, 1, 1);
         cluster.nodes[3].port = None;

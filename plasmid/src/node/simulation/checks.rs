@@ -66,7 +66,7 @@ impl Cluster {
         self.settle()
     }
 
-    /// Likewise, but each node is older than the next one, and so has a better rank as a relay.
+    /// Likewise, but each node is older than the next one, and so has a better rank as a parent.
     pub(super) fn settle_in_order(mut self, nodes: impl IntoIterator<Item = usize>) -> Self {
         for at in nodes {
             self.start(at);

@@ -124,11 +124,11 @@ fn gateways_that_refuse_a_value_soon_delay_nobody() {
 fn a_demoted_gateway_returns_after_ten_calm_minutes() {
     let mut cluster = fleet(1, |_| {});
     cluster.pause(4, SECOND);
-    for (time, relays) in [(580 * SECOND, false), (30 * SECOND, true)] {
+    for (time, forwards) in [(580 * SECOND, false), (30 * SECOND, true)] {
         cluster.advance(time);
         longest(&mut cluster, &[], 2, |it| it.advance(SECOND));
         let sent = cluster.record.copies_between.iter().filter(|((from, _), _)| *from == 4);
-        assert_eq!(sent.map(|(_, count)| count).sum::<usize>() > 10, relays);
+        assert_eq!(sent.map(|(_, count)| count).sum::<usize>() > 10, forwards);
     }
 }
 

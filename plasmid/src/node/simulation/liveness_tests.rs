@@ -30,8 +30,8 @@ fn fleets_with_rare_events_keep_the_rules() {
         (8260, "both ends stop pushing on a connection that one has found dead"),
         (8518, "last words on a connection from before a partition delay no verdict"),
         (6550, "a member that a chain covers again gets time to answer"),
-        (448_195_762, "a push that is stuck at a lossy relay fails no member without an address"),
-        (1_131_590_171, "a push that is stuck at a frozen relay fails no member behind NAT"),
+        (448_195_762, "a push that is stuck at a lossy parent fails no member without an address"),
+        (1_131_590_171, "a push that is stuck at a frozen parent fails no member behind NAT"),
     ] {
         println!("{rule}");
         search(draw_size(seed), seed);

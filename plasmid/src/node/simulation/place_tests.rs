@@ -147,7 +147,7 @@ fn any_gateway_can_be_killed_or_frozen_behind_nat() {
 }
 
 #[test]
-fn servers_that_have_restarted_relay_for_older_nodes_behind_nat() {
+fn servers_that_have_restarted_forward_for_older_nodes_behind_nat() {
     let mut cluster = start(behind_nat(12, 2, 1));
     for at in 0..4 {
         cluster.stop(at);

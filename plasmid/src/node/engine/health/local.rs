@@ -1,10 +1,10 @@
 //! Local health: how steadily this node itself runs, judged by how late its own timers fire.
 //!
-//! A node that lags must not blame its peers for late answers, and should not *relay* (forward
-//! changes) for them. It is the best judge of its own lag. Each peer sees different samples, and
-//! one slow peer would blame every relay in turn. So the node *steps back*: it publishes that it is
-//! *impaired*, and all nodes then choose it last as a relay. Its *siblings* are the other nodes of
-//! its machine.
+//! A node that lags must not blame its peers for late answers, and should not forward changes
+//! for them as their *parent*. It is the best judge of its own lag. Each peer sees different
+//! samples, and one slow peer would blame every parent in turn. So the node *steps back*: it
+//! publishes that it is *impaired*, and all nodes then choose it last as a parent. Its *siblings*
+//! are the other nodes of its machine.
 
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ use crate::node::engine::times::{
     DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, RECENT, TICK, WARM_UP,
 };
 
-/// The ticks for which a node relays before it steps back, by the number of its impaired siblings.
+/// The ticks for which a node forwards before it steps back, by the number of its impaired
+/// siblings.
 const MIN_TERMS: [u32; 3] = [1, 4, 60];
 
 #[derive(Debug)]
@@ -22,11 +23,12 @@ pub(crate) struct LocalHealth {
     /// The sum of the recent delays. It halves with each tick.
     pub(crate) lag: Duration,
     impaired_until: Duration,
-    /// The number of ticks for which this node has relayed, and the number after which it steps
+    /// The number of ticks for which this node has forwarded, and the number after which it steps
     /// back for a stall.
     term: u32,
     min_term: u32,
-    /// The deadline of a timer whose only purpose is to measure lag. It runs while the node relays.
+    /// The deadline of a timer whose only purpose is to measure lag. It runs while the node
+    /// forwards.
     sample_at: Duration,
     /// The time by which the node should have read the input that queued up during a long pause.
     pub(crate) awake_at: Duration,
@@ -98,13 +100,13 @@ impl LocalHealth {
     }
 
     /// Each impaired sibling makes this node wait longer before it steps back. If the whole machine
-    /// is slow, a change of the relay only adds to its load.
-    pub(crate) fn on_tick(&mut self, is_relaying: bool, impaired_siblings: usize, now: Duration) {
+    /// is slow, a change of the parent only adds to its load.
+    pub(crate) fn on_tick(&mut self, is_forwarding: bool, impaired_siblings: usize, now: Duration) {
         let counts = self.lag < LATE || now > WARM_UP;
-        self.term = if is_relaying { self.term.saturating_add(counts.into()) } else { 0 };
+        self.term = if is_forwarding { self.term.saturating_add(counts.into()) } else { 0 };
         self.lag /= 2;
         self.min_term = MIN_TERMS[impaired_siblings.min(MIN_TERMS.len() - 1)];
-        if !is_relaying {
+        if !is_forwarding {
             self.sample_at = Duration::MAX;
         } else if self.sample_at == Duration::MAX {
             self.schedule_sample(now);

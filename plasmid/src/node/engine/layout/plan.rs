@@ -1,5 +1,5 @@
-//! Ranks the members as *relays*, the nodes that forward changes for others. The plan uses only the
-//! *cards*, in which members describe themselves, and not the state of any connection.
+//! Ranks the members as *parents*, the nodes that forward changes for others. The plan uses only
+//! the *cards*, in which members describe themselves, and not the state of any connection.
 //!
 //! The listeners of a machine form a group, whose *gateway* is the one with the best rank. The
 //! gateways of a zone form the next group, and those of the zones the last one. A group that is
@@ -52,10 +52,10 @@ pub(super) struct LayoutPlan {
     /// The live members, sorted by position. This node is missing if it is not a member.
     seats: Vec<Seat>,
     own: Seat,
-    /// Each other member, and its place in this node's order of relays if it has a better rank.
+    /// Each other member, and its place in this node's order of parents if it has a better rank.
     others: BTreeMap<ShortId, (Seat, Option<usize>)>,
-    /// The better-ranked members that this node can expect to reach, with the best relay first.
-    pub(super) relays: Vec<ShortId>,
+    /// The better-ranked members that this node can expect to reach, with the best parent first.
+    pub(super) parents: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
     /// The members of all groups of which this node is a member.
@@ -92,11 +92,11 @@ impl LayoutPlan {
             return false;
         }
         *self = LayoutPlan { seats, own, has_sharer, is_eldest, ..LayoutPlan::default() };
-        self.order_relays();
+        self.order_parents();
         true
     }
 
-    fn order_relays(&mut self) {
+    fn order_parents(&mut self) {
         let own = self.own;
         let mut spans = Vec::new();
         let listeners = self.seats.iter().filter(|seat| seat.rank.reach < Reach::Nowhere);
@@ -124,7 +124,7 @@ impl LayoutPlan {
             seat.is_open()
                 || seat.rank.reach < Reach::Nowhere && seat.position.is_beside(own.position)
         });
-        self.relays = better.iter().map(|seat| seat.rank.short).collect();
+        self.parents = better.iter().map(|seat| seat.rank.short).collect();
     }
 
     /// Returns one gateway for each set of `seats` whose positions differ only in the low `span`
@@ -180,7 +180,7 @@ impl LayoutPlan {
         self.fellows.contains(&member)
     }
 
-    /// The place of a member in the order of relays. `None` unless it has a better rank.
+    /// The place of a member in the order of parents. `None` unless it has a better rank.
     pub(super) fn preference(&self, member: ShortId) -> Option<usize> {
         self.others.get(&member)?.1
     }
@@ -201,7 +201,7 @@ impl LayoutPlan {
     }
 
     /// The group members with which this node wants to exchange changes directly. Two nodes on one
-    /// machine need not if either has shared memory, because their relay serves the other.
+    /// machine need not if either has shared memory, because their parent serves the other.
     pub(super) fn mesh(&self) -> impl Iterator<Item = ShortId> {
         let is_direct = |(seat, _): &(Seat, _)| {
             !seat.position.is_beside(self.own.position)

@@ -1,11 +1,11 @@
 //! Decides to which peers a change is pushed. That depends only on where it has come from. A
-//! *relay* forwards changes for its *clients*. The *ring* is the shared memory of one machine.
+//! *parent* forwards changes for its *children*. The *ring* is the shared memory of one machine.
 //!
 //! | A change from | goes to |
 //! |---|---|
-//! | the relay, or a direct peer | the clients |
-//! | a push of a client | all targets that are no direct peers of that client |
-//! | this node, or anywhere else | all targets: the relay, the direct peers and the clients |
+//! | the parent, or a direct peer | the children |
+//! | a push of a child | all targets that are no direct peers of that child |
+//! | this node, or anywhere else | all targets: the parent, the direct peers and the children |
 //!
 //! The readers of this node's ring get no pushes on their connections. A change from the ring
 //! counts as one of this node.
@@ -23,15 +23,15 @@ pub(crate) const RING: ShortId = Fanout::PEER;
 #[derive(Debug, Default)]
 pub(crate) struct Routes {
     pub(super) own: ShortId,
-    pub(super) relay: Option<ShortId>,
-    /// The *direct peers*: nearby members with the same relay, which push straight to each other.
+    pub(super) parent: Option<ShortId>,
+    /// The *direct peers*: nearby members with the same parent, which push straight to each other.
     pub(super) direct: BTreeSet<ShortId>,
-    /// The clients, each with its direct peers in ascending order. A bridge is a client too. That
-    /// is a peer that links this node to a separate tree of relays.
-    pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
-    /// The peers whose relay this node is. Unlike the clients, they include no bridge.
+    /// The children, each with its direct peers in ascending order. A bridge is a child too. That
+    /// is a peer that links this node to a separate tree of parents.
+    pub(super) children: BTreeMap<ShortId, Vec<ShortId>>,
+    /// The peers whose parent this node is. Unlike the children, they include no bridge.
     pub(super) below: BTreeSet<ShortId>,
-    /// The peers that no node runs. They know nothing of relays, and get local writes.
+    /// The peers that no node runs. They know nothing of parents, and get local writes.
     pub(super) plain: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
     pub(super) on_ring: Option<BTreeSet<ShortId>>,
@@ -44,7 +44,7 @@ impl Routes {
         !self.reads_ring(to) && self.leads(source, to)
     }
 
-    /// Whether a step from one peer to another follows the tree of relays. Such steps form no
+    /// Whether a step from one peer to another follows the tree of parents. Such steps form no
     /// cycle, and take no change back to where it has come from.
     pub(crate) fn follows_tree(&self, from: ShortId, to: ShortId) -> bool {
         self.is_below(from) || self.is_below(to)
@@ -56,7 +56,7 @@ impl Routes {
 
     /// Whether the peer `to` gets the pushes of `from` only through this node.
     pub(crate) fn lies_between(&self, from: ShortId, to: ShortId) -> bool {
-        let is_direct = self.clients.get(&to).is_some_and(|direct| direct.contains(&from));
+        let is_direct = self.children.get(&to).is_some_and(|direct| direct.contains(&from));
         from != to && !is_direct && (self.is_below(to) || self.is_below(from) && self.is_above(to))
     }
 
@@ -68,16 +68,16 @@ impl Routes {
     /// Whether changes from `source` go to a peer, on its connection or through the ring.
     fn leads(&self, source: Source, to: ShortId) -> bool {
         let from = source.host;
-        let lists = |client, peer| {
-            self.clients.get(&client).is_none_or(|direct| direct.binary_search(&peer).is_ok())
+        let lists = |child, peer| {
+            self.children.get(&child).is_none_or(|direct| direct.binary_search(&peer).is_ok())
         };
         if from == to {
             false
-        } else if self.clients.contains_key(&from) {
-            // Two clients push directly only if both say so. One may have found the link broken.
+        } else if self.children.contains_key(&from) {
+            // Two children push directly only if both say so. One may have found the link broken.
             self.is_target(to) && !(source.is_push && lists(from, to) && lists(to, from))
         } else if self.is_above(from) {
-            self.clients.contains_key(&to)
+            self.children.contains_key(&to)
         } else {
             self.is_target(to) || self.is_own(source) && self.plain.contains(&to)
         }
@@ -88,11 +88,11 @@ impl Routes {
     }
 
     /// The peers whose changes stay out of the ring. Those of its readers are in there already.
-    /// But a node with clients skips none: a reader can bring it changes that were never in the
+    /// But a node with children skips none: a reader can bring it changes that were never in the
     /// ring.
     pub(crate) fn skipped_by_ring(&self) -> BTreeSet<ShortId> {
         match &self.on_ring {
-            Some(readers) if self.clients.is_empty() => readers.clone(),
+            Some(readers) if self.children.is_empty() => readers.clone(),
             _ => BTreeSet::new(),
         }
     }
@@ -102,26 +102,26 @@ impl Routes {
         self.peers.len() + usize::from(self.on_ring.is_some())
     }
 
-    /// The targets that get their pushes through the ring, with the relay first.
+    /// The targets that get their pushes through the ring, with the parent first.
     pub(crate) fn readers(&self) -> impl Iterator<Item = ShortId> {
-        self.relay.iter().chain(self.clients.keys()).copied().filter(|it| self.reads_ring(*it))
+        self.parent.iter().chain(self.children.keys()).copied().filter(|it| self.reads_ring(*it))
     }
 
     pub(crate) const fn is_own(&self, source: Source) -> bool {
         source.host == self.own
     }
 
-    /// The relay and the direct peers.
+    /// The parent and the direct peers.
     pub(crate) fn above(&self) -> impl Iterator<Item = ShortId> {
-        self.direct.iter().copied().chain(self.relay)
+        self.direct.iter().copied().chain(self.parent)
     }
 
     fn is_above(&self, peer: ShortId) -> bool {
-        self.relay == Some(peer) || self.direct.contains(&peer)
+        self.parent == Some(peer) || self.direct.contains(&peer)
     }
 
     pub(crate) fn is_target(&self, peer: ShortId) -> bool {
-        self.is_above(peer) || self.clients.contains_key(&peer)
+        self.is_above(peer) || self.children.contains_key(&peer)
     }
 
     /// Whether the changes from this peer go to any other.
@@ -130,17 +130,21 @@ impl Routes {
             return !self.peers.is_empty();
         }
         let feeds_ring = self.on_ring.is_some() && !self.reads_ring(peer);
-        feeds_ring || !self.clients.is_empty() || !self.is_above(peer)
+        feeds_ring || !self.children.is_empty() || !self.is_above(peer)
     }
 
     /// Tells the host the sources whose changes go no further.
     pub(crate) fn set_last_stops(&self, host: &mut plasmid_core::Host) {
         let stops = self.above().chain([RING]).filter(|peer| !self.passes_on(*peer));
-        if self.count() > 0 { host.relay_all_but(stops.collect()) } else { host.relay_nothing() }
+        if self.count() > 0 {
+            host.forward_all_but(stops.collect())
+        } else {
+            host.forward_nothing()
+        }
     }
 
-    /// Whether any client needs this node to reach another peer.
-    pub(crate) fn is_relaying(&self) -> bool {
-        self.clients.values().any(|direct| direct.len() + 1 < self.count())
+    /// Whether any child needs this node to reach another peer.
+    pub(crate) fn is_forwarding(&self) -> bool {
+        self.children.values().any(|direct| direct.len() + 1 < self.count())
     }
 }

@@ -323,7 +323,7 @@ impl Link {
 
     /// If the peer has asked this node to forward its pushes: the nodes that it pushes to itself.
     pub(crate) fn request(&self) -> Option<&[ShortId]> {
-        self.pusher()?.peer_relay()
+        self.pusher()?.peer_request()
     }
 
     pub(crate) const fn is_held(&self, hold: Hold) -> bool {
