@@ -76,6 +76,7 @@ pub(crate) struct Channel {
     started_at: u64,
     /// The last time at which the peer has acknowledged a further segment, or has sent a new
     /// transmission. So an end that waits for bytes lasts as long as its peer keeps trying.
+    /// The last arrival of a new transmission, or of the Ack of a further segment.
     progress_at: u64,
 }
 

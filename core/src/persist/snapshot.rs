@@ -2,6 +2,11 @@
 //!
 //! `Snapshot := "plasmid" <version (Byte = 1)> <cluster (U64)> <now (Byte, Varint)>
 //! <count (Varint)> <Copy>+ <Expiry> <crc>`. The first copy is the host's own.
+//!
+//! The byte of `now` is 1 if the host has a clock, and otherwise both of its numbers are 0. The
+//! ledger and the deadlines of other maps have the form of copies, and come last among them.
+//! `Expiry := <count> (<version> <deadline>)*` has the deadlines of the host's own values, by
+//! ascending version. `crc` is the CRC-32C of all preceding bytes, in little-endian order.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

@@ -4,6 +4,13 @@
 //! `Copy := <Id> <generation> <status (Byte)> <max_version> <gc_version> <horizon> <catch-up (Byte,
 //! CatchUp?)> <suspects> <entries (Bytes)>`. Ids, generations, versions and entries have the same
 //! form as in messages.
+//!
+//! The status is 0 for a present participant, 1 for one that has left, 2 for an evicted one, and 3
+//! for a shared key. `catch-up` starts with 1 if a CatchUp follows, and with 0 otherwise.
+//! `suspects` is a count, followed by that many ascending versions.
+//!
+//! A shared key has 0 in `gc_version`, `horizon`, `catch-up` and `suspects`. Its generation is 0,
+//! or 1 if its value is set aside, or 2 for a record of the ledger.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;

@@ -6,7 +6,6 @@
 //!           | <2 (Byte)> <token (U64)> <member (ShortId)>
 //!           | <3 (Byte)> <token (U64)> <age (Varint)>
 //! stage    := <0 (Byte)> | <1 (Byte)> | <2 (Byte)>
-//! channels := <flags (Byte)>?
 //! ```
 
 use alloc::vec::Vec;

@@ -5,6 +5,10 @@
 //! record := <previous> <writer> <length in bytes> [<subject>] <word>*
 //! ```
 //!
+//! The memory has 4 MiB of atomic words of 64 bits. The highest bit of the length says that a
+//! subject follows. The first byte of a message is the lowest of its word. `writer` is the name of
+//! the writer's door. A sibling with another layout needs another number in its card's line `ring`.
+//!
 //! A position counts the words since the ring was created, from 1. A *lap* is one pass through the
 //! memory, after which the words are reused. A writer reserves positions, fills them, and then
 //! makes its record the newest. A reader follows the records back to the last one that it has seen.

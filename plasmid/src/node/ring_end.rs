@@ -2,6 +2,10 @@
 //! thread that writes to the host adds a *push*, a message with its changes, to the ring. A thread
 //! that reads first *pulls*: it applies the pushes of other nodes. The node's event loop (*engine*)
 //! only collects the results, and repairs losses with gossip *rounds* over TCP.
+//!
+//! A node writes every change from elsewhere to the ring before it shows it. A reader that has lost
+//! a push, or cannot apply one, has a round with its parent, or else with a child. A writer whose
+//! change fits into no push has a round with its parent and all its children.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -5,6 +5,25 @@
 //! reach. Only members of the cluster see its [invitation](Invitation), which has the door's name,
 //! a password and the ring's random number. To prove membership, a request contains that password,
 //! and the answer contains that number.
+//!
+//! ```text
+//! request := <password (U64)> <the sender's door (U64)>
+//! answer  := <ring (U64)> <the sender's door (U64)>
+//! ```
+//!
+//! The numbers are big-endian. A door is a Unix socket with the abstract name `plasmid-` and 16
+//! hexadecimal digits. A node repeats its request until it has an answer. The answer also carries
+//! four descriptors, unless its sender cannot pass them:
+//!
+//! 1. the memory: a `memfd` that is sealed against shrinking;
+//! 2. the [bell](BELL), an `eventfd`;
+//! 3. the [alarm](ALARM), another one. A writer rings it if its record changes a member, or
+//!    completes a quarter of the ring;
+//! 4. the *claim*: a stream socket, named like a door after the cluster hash. While that name is
+//!    taken, a node waits for an invitation before it creates a ring.
+//!
+//! A node takes the ring of its parent. Without a ring, it takes that of any sibling. If there is
+//! none, the sibling with the lowest generation creates one, unless its card says `mapped failed`.
 
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
