@@ -12,6 +12,19 @@
 //!
 //! A [`Context`] carries a message from step 2 to step 5. [`policy`] lists what differs between
 //! datagrams and streams, and [`flow`] has the paper's flow control.
+//!
+//! | The paper | Here |
+//! |---|---|
+//! | §2: μp(q), the state of q as p knows it | a copy: `Replica` in `maps/copy.rs` |
+//! | §2: only p updates μp(p) | `OwnWriter::write` in `maps/own.rs` |
+//! | §2: the merge ⊕ | `apply` in `maps/merge.rs` |
+//! | §2: push-pull | `choose_request` in `round/answer.rs` |
+//! | §3.2: a delta | an *update*. Our *delta* is all updates of a message |
+//! | §3.2: Δscuttle, the deltas that a peer lacks | [`compare()`], and `round/decide.rs` |
+//! | §3.2: if a delta is omitted, so are all later ones | `Missing::put` in `round/put.rs` |
+//! | §3.2: the MTU | the *budget*, which counts bytes |
+//! | §3.2: scuttle-depth and scuttle-breadth | `select` in `round/select.rs` |
+//! | §4: the rates ρ and τ | `Rates` in `wire/rates.rs` |
 
 pub(crate) mod answer;
 pub(crate) mod apply;

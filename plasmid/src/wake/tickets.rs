@@ -2,6 +2,9 @@
 //!
 //! The thread that changes a host cannot call into another language's runtime. It may hold the
 //! host's lock, for which that runtime may be waiting. So it only leaves a ticket.
+//!
+//! The loop drains its descriptor, and then takes all tickets. A change posts a ticket, and then
+//! signals if it is the first. A mutex orders the two, so no wake-up is lost.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Wake, Waker};
