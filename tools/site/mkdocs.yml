@@ -1,4 +1,6 @@
 # The configuration of the website. build.py prepares the pages.
+# It shows the headers and the package pages, which are written to be read. That saves three
+# generators of API references.
 site_name: plasmid
 site_description: Share small, fast-changing state between all processes of a fleet, without a server
 docs_dir: pages

@@ -12,6 +12,9 @@
 //! The start ends at an overload, at a loss in a long queue, or at the largest window. The floor is
 //! a small part of the window at that time, or at a later overload. So random loss slows a transfer
 //! by a bounded factor, and most of a full link is left to others.
+//!
+//! A window that follows the delay would flood a policer, and starve behind another program's
+//! queue.
 
 /// The window of a gossiper's only channel at its start.
 pub(super) const FIRST: u64 = 4;

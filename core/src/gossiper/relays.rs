@@ -8,6 +8,9 @@
 //!
 //! A doubt alone names no relay. A pause or a partition causes doubts too, and each relay costs a
 //! ping a second for good.
+//!
+//! The member names its relays, so no host has to search for a way to it. That takes one change for
+//! each device, not one search for each pair.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

@@ -1,5 +1,8 @@
 //! Turns a comparison into an answer: the updates that the peer lacks, and a request for those that
 //! this host lacks. A *want* is a request that names the participants whose updates it asks for.
+//!
+//! Every Syn gets an answer, even if the hosts are in sync. Silence would look like a dead host,
+//! and would confirm no writes.
 
 use alloc::vec::Vec;
 

@@ -5,6 +5,9 @@
 //! features := <flags (Varint)> <any bytes>
 //! push     := <flags (Byte)> <ShortId>*
 //! ```
+//!
+//! A push is an Ack, and not a fourth kind of message. So the code of a round seals, validates and
+//! applies it.
 
 use alloc::vec::Vec;
 

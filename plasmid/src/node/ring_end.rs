@@ -6,6 +6,8 @@
 //! A node writes every change from elsewhere to the ring before it shows it. A reader that has lost
 //! a push, or cannot apply one, has a round with its parent, or else with a child. A writer whose
 //! change fits into no push has a round with its parent and all its children.
+//!
+//! No thread applies each write as it comes. So no read is stale, and an idle worker sleeps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

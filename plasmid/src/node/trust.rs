@@ -1,4 +1,7 @@
 //! Without a secret, a node trusts a process of its machine only if that has the right user.
+//!
+//! It asks the kernel for that user. A cookie file, as in Erlang, would not do: a service often has
+//! no home directory, and root's command would need the file of another user.
 
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;

@@ -10,6 +10,9 @@
 //!
 //! A write only appends, unless the file has run out of [`space`]. Whatever waits for the disk runs
 //! beside the writes, in [`maintain`](DataDir::maintain).
+//!
+//! A file with only its writer's keys would be smaller. But the record of deleted values is valid
+//! only together with all live keys.
 
 mod merge;
 mod old_release;

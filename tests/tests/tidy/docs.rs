@@ -1,7 +1,8 @@
 //! Checks that the documents match the code. `make docs` checks their links.
 //!
 //! A code block after a marker such as `<!-- examples/member.py -->` is a copy of that file.
-//! `UPDATE=1` refreshes these copies.
+//! `UPDATE=1` refreshes these copies. Unlike include directives, they also read well in the
+//! repository.
 
 use crate::tidy::files::{File, assert_current, documents, read, root, sources};
 

@@ -5,6 +5,9 @@
 //! with the lowest port then *borrows* one, and listens there too. It gives the port back when a
 //! starting node *knocks*: that node connects, and closes without sending anything. A frozen worker
 //! cannot answer, so no worker borrows a port that it knows to be [`named`].
+//!
+//! Callers do not scan a machine's ports instead. A scan sets off intrusion detection, and fails
+//! behind a firewall that admits one port.
 
 mod named;
 pub(crate) mod own;

@@ -21,6 +21,8 @@
 //! 6. A member that is known only from a file has the state `suspect`, until a chain covers it or
 //!    it fails. That state has nothing to do with a suspicion.
 //!
+//! Most suspicions end within milliseconds, so showing them would only hide healthy members.
+//!
 //! Only a member that receives can answer a ping or refute a report. One that only sends is not
 //! alive.
 //!

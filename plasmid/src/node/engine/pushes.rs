@@ -1,5 +1,8 @@
 //! Decides which peer gets its push next, and which changes a connection carries. A *push* sends
 //! new changes at once. The *routes* say which peers get the changes from which source.
+//!
+//! No timer batches the pushes. While a connection is full, its changes wait in the host's state.
+//! So a slow peer needs no queue, and an idle one waits for nothing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

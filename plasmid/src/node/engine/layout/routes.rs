@@ -11,6 +11,9 @@
 //! counts as one of this node.
 //!
 //! A host passes on only what is new to it, so a cycle costs one copy and no more.
+//!
+//! The members of a group push directly to each other. Their gateway would add a hop, and would
+//! have to send every copy itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 

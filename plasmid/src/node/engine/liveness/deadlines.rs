@@ -26,6 +26,8 @@
 //!
 //! A covered member can fail too, because a watcher that is frozen, or has a full disk, keeps
 //! listing a dead member on its card.
+//!
+//! The member's own `failure_timeout` applies, not that of each observer. So all nodes agree.
 
 use std::time::Duration;
 
