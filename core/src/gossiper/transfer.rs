@@ -33,7 +33,7 @@ pub(super) enum Goal {
 pub(super) enum TransferOutcome {
     /// With so many `updates`, the host has got all that the peer had at this `stage`, and at the
     /// time at which the transfer has started.
-    CaughtUp {
+    Synced {
         started_at: u64,
         stage: StartStage,
         updates: usize,
@@ -44,7 +44,7 @@ pub(super) enum TransferOutcome {
         cells: usize,
     },
     /// A pull has given way to news, in the middle of a large value. The host keeps its fragments.
-    Paused {
+    Yielded {
         peer: ShortId,
     },
     Confirmed(Confirmation),
@@ -138,13 +138,13 @@ impl Transfer {
             return Ok(Some(TransferOutcome::Undecoded { peer, cells }));
         }
         let age_ms = around.now - channel.started_at();
-        let may_pause = self.session.take_break() && age_ms >= MESSAGE_MS;
+        let may_yield = self.session.take_break() && age_ms >= MESSAGE_MS;
         if self.end.completed_rounds() == rounds {
-            if may_pause
+            if may_yield
                 && around.has_waiting_news
                 && let Role::Initiator { goal: Goal::Pull, peer, .. } = self.role
             {
-                return Ok(Some(TransferOutcome::Paused { peer }));
+                return Ok(Some(TransferOutcome::Yielded { peer }));
             }
             return Ok(None);
         }
@@ -171,16 +171,16 @@ impl Transfer {
     /// Decides what a complete round has proved. Returns `None` if the transfer goes on.
     fn judge(&mut self, host: &Host, round: Round, started_at: u64) -> Option<TransferOutcome> {
         let peer = self.session.peer()?;
-        let caught_up =
-            TransferOutcome::CaughtUp { started_at, stage: peer.stage, updates: round.updates };
+        let synced =
+            TransferOutcome::Synced { started_at, stage: peer.stage, updates: round.updates };
         let Role::Initiator { goal, offered, .. } = &mut self.role else {
             // A peer that asks for a confirmation has offered all that it had.
             let has_all = !peer.is_pulling && !round.has_missed && !round.may_lack_spans;
-            return has_all.then_some(caught_up);
+            return has_all.then_some(synced);
         };
         let claim = match *goal {
             Goal::Pull if round.has_missed => return Some(TransferOutcome::Unproven),
-            Goal::Pull => return Some(caught_up),
+            Goal::Pull => return Some(synced),
             Goal::Confirm(claim) => claim,
         };
         if !peer.stays || !host.is_accepted_in(claim.generation) {

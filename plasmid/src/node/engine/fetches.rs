@@ -1,6 +1,6 @@
 //! Repairs every loss, but keeps rounds from fetching the changes that are on their way.
 //!
-//! A *round* compares two nodes' states, and transfers what one lacks. It cannot tell a lost *push*
+//! A *round* compares two nodes' states, and sends what one lacks. It cannot tell a lost *push*
 //! from one that waits in a *backlog*. So every round can end early:
 //!
 //! * A periodic round is *light*. It is *cut* if it finds more than a few updates. A full round
@@ -89,20 +89,20 @@ impl Fetches {
     pub(super) fn allows(&self, link: &Link, routes: &Routes, cx: &Context) -> bool {
         let is_overdue = self.all.get(&link.id).is_some_and(|fetch| fetch.is_overdue);
         let may_go_on = || {
-            self.has_turn(link, link.round_began_at, routes, cx)
+            self.goes_first(link, link.round_began_at, routes, cx)
                 && (is_overdue || !is_beside_backlog(link, routes, cx))
         };
         !self.is_closing && (cx.now < link.round_began_at + PROMPT || may_go_on())
     }
 
     /// Whether no other fetch goes before one on `link` that begins at `began_at`. The earlier one
-    /// does. But each client has changes of its own, so it does not wait for a slow fetch.
-    fn has_turn(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
+    /// does. But each child has changes of its own, so it does not wait for a slow fetch.
+    fn goes_first(&self, link: &Link, began_at: Duration, routes: &Routes, cx: &Context) -> bool {
         let is_slow = |began_at: Duration| began_at + TOO_SLOW <= cx.now;
-        let is_client = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
+        let is_child = |it: &Link| it.short.is_some_and(|peer| routes.is_below(peer));
         let goes_before = |other: &Link| match (is_slow(began_at), is_slow(other.round_began_at)) {
-            (false, true) => is_client(link) && link.short != other.short,
-            (true, false) => !is_client(other) || link.short == other.short,
+            (false, true) => is_child(link) && link.short != other.short,
+            (true, false) => !is_child(other) || link.short == other.short,
             _ => (began_at, link.id) <= (other.round_began_at, other.id),
         };
         cx.links
@@ -170,7 +170,7 @@ impl Fetches {
                 self.all.insert(link.id, fetch);
             }
             let is_due = self.due_at(link, fetch, is_blocked, is_lagging) <= cx.now;
-            if is_due && self.has_turn(link, cx.now, routes, cx) {
+            if is_due && self.goes_first(link, cx.now, routes, cx) {
                 due.push((link, Fetch { is_overdue: is_blocked, ..fetch }));
             }
         }

@@ -1,12 +1,12 @@
 //! Finds out who holds this node's writes, and answers the peers that want theirs confirmed.
 //!
 //! A *question* asks a peer whether it holds this node's state, and a *receipt* answers it. The
-//! peer can also be a *witness*, which asks further members and passes their answers on. A *wait*
-//! is a pending call that needs receipts. A *round* is one exchange that syncs two nodes.
+//! peer can also be an *intermediary*, which asks further members and passes their answers on. A
+//! *wait* is a pending call that needs receipts. A *round* is one exchange that syncs two nodes.
 //!
 //! A node stores received keys with a delay. A *visitor* (a non-member, like the command line) has
 //! no disk, yet reports its write as done. So it asks for an answer only after the peer has stored.
-//! It leaves a large write to its relay, because each further peer would pass on another copy.
+//! It leaves a large write to its parent, because each further peer would pass on another copy.
 
 mod asking;
 mod seeking;
@@ -37,8 +37,8 @@ struct OpenQuestion {
     is_sent: bool,
     /// The request that stores what the node held when the question arrived.
     store: Option<u64>,
-    /// The wait for the members whose witness the node is.
-    witnessed: Option<WaitSeen>,
+    /// The wait for the members whose intermediary the node is.
+    indirect: Option<WaitSeen>,
 }
 
 #[derive(Debug, Default)]
@@ -64,13 +64,15 @@ impl ReceiptService {
         self.asking.get(&link).is_some_and(Asking::is_busy)
     }
 
-    /// Whether this is a visitor that has written a lot, and its relay may still be receiving that
+    /// Whether this is a visitor that has written a lot, and its parent may still be receiving that
     /// or passing it on.
-    pub(super) fn is_relay_delivering(&self, layout: &Layout, cx: &Context) -> bool {
-        let Some(relay) = layout.relay_link().and_then(|id| cx.links.get(id)) else { return false };
-        // The relay's backlog can also come from others, and never end.
-        let patience = if relay.highest_lag() > BACKLOG { GIVE_UP } else { REPAIR_DELAY };
-        self.is_courier && relay.backlog_at.is_some_and(|at| cx.now < at + patience)
+    pub(super) fn is_parent_delivering(&self, layout: &Layout, cx: &Context) -> bool {
+        let Some(parent) = layout.parent_link().and_then(|id| cx.links.get(id)) else {
+            return false;
+        };
+        // The parent's backlog can also come from others, and never end.
+        let patience = if parent.highest_lag() > BACKLOG { GIVE_UP } else { REPAIR_DELAY };
+        self.is_courier && parent.backlog_at.is_some_and(|at| cx.now < at + patience)
     }
 
     pub(super) const fn next_at(&self) -> Duration {
@@ -127,11 +129,11 @@ impl ReceiptService {
         } else if wants_round && link.is_outbound() {
             cx.ask(Command::Round(link.id, Urgency::Now));
         }
-        let mut witnessed = None;
+        let mut indirect = None;
         let mut store = None;
         if !members.is_empty() {
             let goal = Goal::new(Quorum { peers: Peers::Members(members), ..Quorum::default() });
-            witnessed = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
+            indirect = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
         }
         if wants_store && cx.storage.has_disk() {
             store = Some(cx.storage.next_request());
@@ -140,7 +142,7 @@ impl ReceiptService {
         let mut receipt = Receipt::default();
         receipt.number = number;
         receipt.is_same = is_same;
-        self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, witnessed });
+        self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, indirect });
         self.next_at = Duration::ZERO;
     }
 
@@ -168,7 +170,7 @@ impl ReceiptService {
                 }
                 receipts.note_stored(peer.0, held.ticket, !receipt.cannot_store);
             }
-            note_witnessed(host, &mut receipts, &asked, receipt);
+            note_indirect(host, &mut receipts, &asked, receipt);
         })?;
         if receipt.is_same {
             cx.ask(Command::Confirm(link.id, asked.position));
@@ -197,7 +199,7 @@ impl ReceiptService {
             self.next_at = cx.now + PROPAGATION;
             return Ok(());
         }
-        let mut plan = SeekingPlan::new(self.is_relay_delivering(layout, cx));
+        let mut plan = SeekingPlan::new(self.is_parent_delivering(layout, cx));
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));
@@ -217,7 +219,7 @@ impl ReceiptService {
             };
             let mut receipt = open.receipt.clone();
             receipt.cannot_store = !is_stored;
-            if let Some(goal) = open.witnessed.as_ref().map(WaitSeen::goal) {
+            if let Some(goal) = open.indirect.as_ref().map(WaitSeen::goal) {
                 receipt.members = cx.host.query(|host, receipts| {
                     let peers = receipts.iter().map(|it| it.0).filter(|it| goal.concerns(host, it));
                     let objection = |peer| Some(goal.verdict(host, receipts, peer)?.err());
@@ -232,7 +234,7 @@ impl ReceiptService {
             open.receipt = receipt;
             open.is_sent = true;
         }
-        self.questions.retain(|_, open| !open.is_sent || open.witnessed.is_some());
+        self.questions.retain(|_, open| !open.is_sent || open.indirect.is_some());
         Ok(())
     }
 
@@ -278,8 +280,9 @@ impl ReceiptService {
     }
 }
 
-/// Enters the answers that a witness has got. They concern the state that the witness held.
-fn note_witnessed(
+/// Enters the answers that an intermediary has got. They concern the state that the intermediary
+/// held.
+fn note_indirect(
     host: &plasmid_core::Host,
     receipts: &mut crate::receipts::Receipts,
     asked: &Asked,
