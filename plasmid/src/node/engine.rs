@@ -516,7 +516,7 @@ impl Engine {
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
-        self.rounds.on_change();
+        self.rounds.on_change(arrival.link);
         self.membership.on_change(self.now)
     }
 
@@ -525,7 +525,7 @@ impl Engine {
         if !self.pushes.on_written(count, self.layout.routes(), self.now) {
             return Ok(());
         }
-        self.rounds.on_change();
+        self.rounds.on_change(None);
         self.membership.on_change(self.now)
     }
 

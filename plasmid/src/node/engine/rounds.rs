@@ -97,10 +97,10 @@ impl Rounds {
         !self.pushless.is_empty()
     }
 
-    /// Schedules a round on every connection that carries no pushes.
+    /// Schedules a round on every connection that carries no pushes, except the change's `source`.
     #[inline]
-    pub(super) fn on_change(&mut self) {
-        while let Some(link) = self.pushless.pop() {
+    pub(super) fn on_change(&mut self, source: Option<LinkId>) {
+        for link in Vec::from_iter(self.pushless.extract_if(.., |link| Some(*link) != source)) {
             self.request(link, Urgency::Paced, Weight::Full);
         }
     }

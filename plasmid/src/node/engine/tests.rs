@@ -81,6 +81,22 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 }
 
 #[test]
+fn a_change_starts_a_round_on_each_connection_without_pushes_but_not_on_its_source() {
+    let mut bed = Bed::new(3);
+    let mut rounds = Rounds::new(Rng::with_seed(1));
+    let mut next = |rounds: &mut Rounds| {
+        let (id, weight) = rounds.next_round(&Context { has_met_peer: true, ..bed.at(PROMPT) })?;
+        bed.links.start_round(id, weight, PROMPT);
+        Some(id)
+    };
+    assert_eq!([next(&mut rounds), next(&mut rounds)], [Some(1), None]);
+    rounds.on_change(Some(2));
+    assert_eq!([next(&mut rounds), next(&mut rounds)], [Some(3), None]);
+    rounds.on_change(None);
+    assert_eq!(next(&mut rounds), Some(2));
+}
+
+#[test]
 fn a_node_starts_at_most_fifty_rounds_a_second() {
     let mut bed = Bed::new(200);
     let mut rounds = Rounds::new(Rng::with_seed(1));
