@@ -308,7 +308,7 @@ impl Totals {
         };
         let share = share.and_then(|share| share.plus(amount)).ok_or(Error::Overflow)?;
         let value = narrow(sum.value + i128::from(amount))?;
-        let is_replaced = |it: &Share| it.turn == share.turn || it.turn < share.base.until;
+        let is_replaced = |it: &Share| it.ordinal == share.ordinal || it.ordinal < share.base.until;
         let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(|it| it.id);
         let name = Name { whole: &whole, prefix_len: prefix.len() };
         self.store.put(data, self.pack_slot(data), (name, Fact::Share(share)), replaces)?;

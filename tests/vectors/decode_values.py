@@ -45,7 +45,7 @@ class Share(NamedTuple):
     name: bytes  # with the prefix
     slot: int
     window: Window
-    turn: int
+    ordinal: int
     own: tuple[int, int]  # the count and the amount
     base: tuple[int, int, int]  # until, the count and the amount
     keep: int
@@ -127,10 +127,10 @@ def decode_record(name: bytes, text: bytes) -> Share | Clear | None:
         return Clear(name, kind == b"p", int(before), int(keep))
     if not SHARE.fullmatch(text):
         return None
-    slot, start, end, turn, count, amount, until, *rest = map(int, text.split()[1:])
+    slot, start, end, ordinal, count, amount, until, *rest = map(int, text.split()[1:])
     window, base = Window(end, start + rest[2], start), (until, rest[0], rest[1])
-    share = Share(name, slot, window, turn, (count, amount), base, end + rest[3])
-    return share if until <= turn else None
+    share = Share(name, slot, window, ordinal, (count, amount), base, end + rest[3])
+    return share if until <= ordinal else None
 
 
 def records(delta: Json) -> list[Share | Clear]:
@@ -161,7 +161,7 @@ def amount_of(line: list[Share]) -> int:
     """Return the amount of one slot in one window."""
     sums = []
     for until, count, amount in (share.base for share in line):
-        later = [share.own for share in line if share.turn >= until]
+        later = [share.own for share in line if share.ordinal >= until]
         sums.append((count + sum(it[0] for it in later), amount + sum(it[1] for it in later)))
     return max(sums)[1]
 
@@ -169,7 +169,7 @@ def amount_of(line: list[Share]) -> int:
 def counting_windows(shares: list[Share], now: int) -> Iterator[Window]:
     ended = 0
     for window in sorted({share.window for share in shares if now < share.keep + GRACE}):
-        if window.stamp < ended and all(it.turn for it in shares if it.window == window):
+        if window.stamp < ended and all(it.ordinal for it in shares if it.window == window):
             continue
         if window.end <= now:
             ended = window.end
@@ -183,7 +183,7 @@ def read_totals(deltas: list[Json], now: int) -> Iterator[Json]:
     joined: dict[object, Share] = {}
     for share in found:
         if isinstance(share, Share) and not any(clear.ends(share) for clear in clears):
-            key = share.name, share.slot, share.turn, share.turn and share.window
+            key = share.name, share.slot, share.ordinal, share.ordinal and share.window
             joined[key] = join(joined.get(key, share), share)
     for name in sorted({share.name for share in joined.values()}):
         shares = [share for share in joined.values() if share.name == name]

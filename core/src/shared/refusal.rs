@@ -1,5 +1,8 @@
 //! Refused writes of shared keys. A host refuses a write whose time is too far ahead of its clock:
 //! no later write could replace it.
+//!
+//! The limit is a year, so smaller clock errors pass. A refused write is accepted once the clock
+//! comes near it, and then wins over the writes that were made meanwhile.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

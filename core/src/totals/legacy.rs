@@ -42,7 +42,7 @@ fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
         0 => Fact::Clear(Clear { reach: Reach::Name, before: start_ms + 1, keep_ms }),
         end_ms => {
             let window = Window { start_ms, end_ms, stamp: start_ms };
-            Fact::Share(Share { slot, window, turn: 0, own, base: Base::default(), keep_ms })
+            Fact::Share(Share { slot, window, ordinal: 0, own, base: Base::default(), keep_ms })
         }
     };
     Some((Name { whole, prefix_len }, fact))

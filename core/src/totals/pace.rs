@@ -12,7 +12,7 @@ use crate::wire::short::keyed_hash;
 /// The time between two upkeeps. It is random, so that usually one host does the work.
 const UPKEEP_MS: Range<u64> = 4_000..8_000;
 
-/// A host that no node runs may use datagrams. It expects no more packs after this long a pause.
+/// A host that no node runs may use datagrams. It expects no more packs after this long a silence.
 const QUIET_MS: u64 = 10_000;
 
 /// The upkeep rewrites only packs that have not changed for this long.

@@ -1,8 +1,8 @@
 //! The *shares* of a total (an expiring counter): the parts that single processes have added.
 //!
 //! A *slot* is a writer identity that survives restarts, so that they add no shares. Each process
-//! has a *turn*, which orders it among those of the slot. Its share has its own adds, and a *base*:
-//! the sum that it has inherited from earlier turns. A base replaces their shares.
+//! has an *ordinal*, which orders it among those of the slot. Its share has its own adds, and a
+//! *base*: the sum that it has inherited from earlier processes. A base replaces their shares.
 //!
 //! For example, a process adds 5 and ends. Its successor adds 2, and writes a share with the base 5
 //! and the own amount 2. Hosts drop the first share, and the slot counts 7.
@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 /// The clock skew that even the shortest window tolerates in [`Window::has_begun`].
 const MAX_LEAD_MS: u64 = 1_000;
 
-/// The number of low bits of a turn that come from the nonce of its process. The rest is a time.
+/// The number of low bits of an ordinal that come from its process's nonce. The rest is a time.
 const TAG_BITS: u32 = 20;
 
 /// The time from the first add of a total to its end, in milliseconds since 1970. Windows sort by
@@ -51,7 +51,7 @@ impl Adds {
     }
 }
 
-/// What a process has inherited: the adds of all processes of its slot with turns below `until`.
+/// What a process has inherited: the adds of all processes of its slot with ordinals below `until`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Base {
     pub(super) until: u64,
@@ -64,7 +64,7 @@ pub(super) struct Share {
     pub(super) slot: u64,
     pub(super) window: Window,
     /// Orders the processes of the slot. It is 0 only in [the legacy format](super::legacy).
-    pub(super) turn: u64,
+    pub(super) ordinal: u64,
     pub(super) own: Adds,
     pub(super) base: Base,
     /// Hosts keep the share until then, usually the end of its window. A concurrent window ends
@@ -83,30 +83,30 @@ pub(super) struct Adder {
 impl Adder {
     /// Whether `share` comes from this process.
     pub(super) const fn owns(self, share: &Share) -> bool {
-        share.turn > 0 && (share.turn ^ self.nonce).trailing_zeros() >= TAG_BITS
+        share.ordinal > 0 && (share.ordinal ^ self.nonce).trailing_zeros() >= TAG_BITS
     }
 
     /// Returns an empty share that replaces the `earlier` ones of this slot and window. Returns
     /// `None` after an overflow.
     pub(super) fn inherit(self, earlier: &[Share], window: Window, now_ms: u64) -> Option<Share> {
-        let until = earlier.last().map_or(0, |last| last.turn + 1);
+        let until = earlier.last().map_or(0, |last| last.ordinal + 1);
         let base = Base { until, adds: extend(newest_base(earlier), earlier, until)? };
-        // The clock can be before the start. The turn must then still differ from that of the first
-        // add, which this process may have made and forgotten before its clock was set back.
+        // The clock can be before the start. The ordinal must then still differ from that of the
+        // first add, which this process may have made and forgotten before its clock was set back.
         let age_ms = now_ms.checked_sub(window.start_ms).unwrap_or(1);
         let time = age_ms.max(until >> TAG_BITS) + 1;
-        let turn = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
+        let ordinal = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
         let own = Adds::default();
         let keep_ms = window.end_ms;
         let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(keep_ms, u64::max);
-        Some(Share { slot: self.slot, window, turn, own, base, keep_ms })
+        Some(Share { slot: self.slot, window, ordinal, own, base, keep_ms })
     }
 }
 
 impl Share {
     /// A number that tells the process of this share from others.
     pub(super) const fn process(&self) -> u64 {
-        self.turn % (1 << TAG_BITS)
+        self.ordinal % (1 << TAG_BITS)
     }
 
     /// Returns `None` after an overflow.
@@ -116,11 +116,11 @@ impl Share {
     }
 
     /// Returns a version of this share that replaces the earlier ones of its `line`, or `None`
-    /// after an overflow. The base covers turns only up to the last of those shares, because a host
-    /// that was restored from a backup can lack the shares of later turns.
+    /// after an overflow. The base covers ordinals only up to the last of those shares, because a
+    /// host that was restored from a backup can lack the shares of later ordinals.
     pub(super) fn absorb(self, line: &[Share]) -> Option<Share> {
-        let earlier = &line[..line.partition_point(|it| it.turn < self.turn)];
-        let Some(until) = earlier.last().map(|last| last.turn + 1) else { return Some(self) };
+        let earlier = &line[..line.partition_point(|it| it.ordinal < self.ordinal)];
+        let Some(until) = earlier.last().map(|last| last.ordinal + 1) else { return Some(self) };
         let base = Base { until, adds: extend(newest_base(line), earlier, until)? };
         let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(self.keep_ms, u64::max);
         Some(Share { base, keep_ms, ..self })
@@ -129,7 +129,7 @@ impl Share {
     /// Shares with the same *line* can replace each other. In the legacy format, each version of a
     /// share can have another window.
     pub(super) fn line(&self) -> (u64, Option<Window>) {
-        (self.slot, (self.turn > 0).then_some(self.window))
+        (self.slot, (self.ordinal > 0).then_some(self.window))
     }
 
     /// Whether this version of a legacy share has replaced one with an earlier window.
@@ -148,17 +148,17 @@ impl Share {
     }
 }
 
-/// Enters a share into a line, which is sorted by turns, and drops the shares that a base includes.
+/// Enters a share into a line, which is sorted by ordinals. Drops the shares that a base includes.
 ///
 /// A process can have missed the last adds of its predecessor, or can have started from a backup.
 /// The later version of the predecessor's share then raises its base.
 pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
-    if share.turn == 0 {
+    if share.ordinal == 0 {
         return enter_legacy(line, share);
     }
     // A join keeps only the later base, but the other one may include more adds.
     let mut dropped = None;
-    match line.binary_search_by_key(&share.turn, |it| it.turn) {
+    match line.binary_search_by_key(&share.ordinal, |it| it.ordinal) {
         Ok(at) => {
             dropped = Some(line[at].base.min(share.base));
             line[at] = line[at].join(share);
@@ -169,7 +169,7 @@ pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
     let until = newest_base(line).until;
     let bases = line.chunk_by(|a, b| a.base == b.base).map(|same| same[0].base);
     let most = bases.chain(dropped).filter_map(|base| extend(base, line, until)).max();
-    let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
+    let keep_ms = line.extract_if(.., |it| it.ordinal < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
         // Require a greater count. With an equal count, `most` could have the unfinished add of a
         // killed process in place of a successor's finished add.
@@ -211,9 +211,9 @@ fn newest_base(line: &[Share]) -> Base {
     line.iter().map(|it| it.base).max().unwrap_or_default()
 }
 
-/// Returns the adds of `base` plus those of the shares with turns in `base.until..until`.
+/// Returns the adds of `base` plus those of the shares with ordinals in `base.until..until`.
 fn extend(base: Base, line: &[Share], until: u64) -> Option<Adds> {
-    let mut later = line.iter().filter(|it| (base.until..until).contains(&it.turn));
+    let mut later = line.iter().filter(|it| (base.until..until).contains(&it.ordinal));
     later.try_fold(base.adds, |sum, it| sum.plus(it.own))
 }
 

@@ -43,10 +43,10 @@ pub(super) fn put(pack: &mut Vec<u8>, name: &[u8], fact: &Fact) {
         }
     }
     match *fact {
-        Fact::Share(Share { slot, window, turn, own, base, keep_ms }) => {
+        Fact::Share(Share { slot, window, ordinal, own, base, keep_ms }) => {
             let Window { start_ms, end_ms, stamp } = window;
             pack.extend_from_slice(b" s");
-            put_numbers(pack, [slot, start_ms, end_ms, turn, own.count]);
+            put_numbers(pack, [slot, start_ms, end_ms, ordinal, own.count]);
             put_numbers(pack, [own.amount]);
             put_numbers(pack, [base.until, base.adds.count]);
             put_numbers(pack, [base.adds.amount]);
@@ -91,11 +91,12 @@ fn read_share(mut words: Words<'_>) -> Option<Share> {
     let slot = decimal(words.next())?;
     let start_ms = words.number()?;
     let end_ms = words.number()?;
-    let turn = words.number()?;
+    let ordinal = words.number()?;
     let own = words.adds()?;
-    let base = Base { until: words.number().filter(|until| *until <= turn)?, adds: words.adds()? };
+    let base =
+        Base { until: words.number().filter(|until| *until <= ordinal)?, adds: words.adds()? };
     let window = Window { start_ms, end_ms, stamp: start_ms.checked_add(words.number()?)? };
-    Some(Share { slot, window, turn, own, base, keep_ms: end_ms.checked_add(words.number()?)? })
+    Some(Share { slot, window, ordinal, own, base, keep_ms: end_ms.checked_add(words.number()?)? })
 }
 
 /// Splits `list`, a pack's value after its opening word, at the commas. For each item, calls `take`
@@ -187,7 +188,8 @@ mod tests {
         let own = Adds { count: max, amount: i64::MIN };
         let window = Window { start_ms: max, end_ms: max, stamp: 2 * max };
         let base = Base { until: max, adds: own };
-        let share = Fact::Share(Share { slot: !0, window, turn: max, own, base, keep_ms: 2 * max });
+        let share =
+            Fact::Share(Share { slot: !0, window, ordinal: max, own, base, keep_ms: 2 * max });
         let clear = Fact::Clear(Clear { reach: Reach::Prefix, before: max, keep_ms: 1 });
         let mut pack = Vec::new();
         let mut found = Vec::new();

@@ -1,7 +1,7 @@
 //! One total (an expiring counter): its *shares*, the parts that processes added, and their sums.
 //!
 //! A *window* is the time from the first add to the expiry. Hosts that start a total concurrently
-//! each open one. A *slot* identifies a writer across restarts, and *turns* order its processes.
+//! each open one. A *slot* identifies a writer across restarts, and *ordinals* order its processes.
 //! The shares of one slot in one window form a *line*.
 
 use alloc::sync::Arc;
@@ -43,7 +43,7 @@ impl WindowSum {
 #[derive(Debug)]
 pub(super) struct Total {
     name: Arc<[u8]>,
-    /// Sorted by their lines and turns.
+    /// Sorted by their lines and ordinals.
     shares: Vec<Arc<TotalRecord>>,
     /// Sorted by their windows.
     sums: Vec<WindowSum>,
@@ -163,7 +163,7 @@ impl Total {
     fn count(&mut self, line: &[Share]) {
         for shares in share::by_window(line) {
             let sum = self.sum_of(shares[0].window);
-            sum.is_legacy |= shares[0].turn == 0;
+            sum.is_legacy |= shares[0].ordinal == 0;
             sum.keep_ms = shares.iter().map(|it| it.keep_ms).fold(sum.keep_ms, u64::max);
             sum.amount += share::amount(shares);
             sum.lines += 1;

@@ -84,9 +84,11 @@ impl<'a, 'b> Grammar<'a, 'b> {
     fn record(&mut self) -> String {
         let start = self.now_ms() / 8_000 * 8_000 + self.one_of(&[0, 0, 1, 100_000]);
         let end = start + self.one_of(&[60_000, 60_000, 0, 10_000]);
-        let [slot, turn, count, until, more] = [2, 4, 4, 3, 2].map(|end| self.pick.u64(..end));
+        let [slot, ordinal, count, until, more] = [2, 4, 4, 3, 2].map(|end| self.pick.u64(..end));
         let (kind, numbers) = match self.one_of(&["s", "s", "s", "s", "c", "p"]) {
-            "s" => ("s", vec![slot, start, end, turn, count, count, until, count, 7, more, more]),
+            "s" => {
+                ("s", vec![slot, start, end, ordinal, count, count, until, count, 7, more, more])
+            }
             kind => (kind, vec![start + 1, end]),
         };
         let name = self.one_of(&TOTALS).strip_prefix(b"hits/").unwrap_or_default().escape_ascii();
