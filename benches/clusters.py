@@ -37,7 +37,7 @@ bridges = (f"br{number}" for number in itertools.count())
 
 @dataclass(frozen=True)
 class Setup:
-    """The options of a cluster. README.md describes them."""
+    """The options of a cluster."""
 
     system: str = "plasmid"
     language: str = "rust"

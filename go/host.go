@@ -83,10 +83,10 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 
 // Close makes the host read-only, saves and releases its file, and ends all waiting calls.
 //
-// A node first hands its state to three other nodes. This takes at most two seconds, or up to
-// five minutes if a large state delays shared writes. A node with [Options.Path] remains a member,
-// and can restart from its file. Any other node leaves the cluster, and its keys disappear. A write
-// that races with Close is handed over, or it fails with [ErrClosed] or [ErrLeft].
+// A node first hands its state to three other nodes. docs/lifecycle.md says how long that can take.
+// A node with [Options.Path] remains a member, and can restart from its file. Any other node leaves
+// the cluster, and its keys disappear. A write that races with Close is handed over, or it fails
+// with [ErrClosed] or [ErrLeft].
 //
 // Close returns [ErrUnconfirmed] if the shared writes or messages of a node may be lost, unless the
 // cluster ends with it.

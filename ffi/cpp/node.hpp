@@ -83,8 +83,8 @@ class Node {
   }
 
   /// Shut down the node. It first sends its state to three other nodes, or to all if there are
-  /// fewer. This takes at most two seconds, or up to five minutes if a large state delays shared
-  /// writes. A node without a file leaves the cluster, and its keys disappear. The destructor also
+  /// fewer. docs/lifecycle.md says how long that can take.
+  /// A node without a file leaves the cluster, and its keys disappear. The destructor also
   /// closes the node, but ignores errors.
   ///
   /// Throws PLASMID_UNCONFIRMED if its shared writes or messages may be lost, and PLASMID_STORE if

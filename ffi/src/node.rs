@@ -190,8 +190,8 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
 }
 
 /// Shut down a node. The node first sends its state to three other nodes, or to all if there are
-/// fewer. This takes at most two seconds, or up to five minutes if a large state delays shared
-/// writes. Closing it again does nothing. An event loop calls `plasmid_node_begin_close` instead.
+/// fewer. docs/lifecycle.md says how long that can take.
+/// Closing it again does nothing. An event loop calls `plasmid_node_begin_close` instead.
 ///
 /// A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
 /// file. A node without a file leaves the cluster, and its keys disappear.

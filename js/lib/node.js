@@ -207,9 +207,8 @@ class Node extends Host {
   }
 
   /**
-   * Close the node. It first sends its state to three peers, or to all if there are fewer. This
-   * takes at most two seconds, or up to five minutes if a large state delays shared writes. A node
-   * without a `path` also leaves the cluster.
+   * Close the node. It first sends its state to three peers, or to all if there are fewer.
+   * docs/lifecycle.md says how long that can take. A node without a `path` also leaves the cluster.
    *
    * Rejects with `ERR_PLASMID_UNCONFIRMED` if its shared writes or messages may be lost, unless the
    * cluster ends with it. The node is closed even then.

@@ -52,7 +52,7 @@ use crate::threads::HostHandle;
 ///
 /// - `id`: the id of this participant: 1 to 128 bytes, unique in the cluster.
 /// - `encoding`: the types that the host returns. Messages, cursors and snapshots are always bytes.
-///   - `"utf8"`, the default: `str`. Numbers and bools become strings (`"17"`, `"0.5"`, `"true"`).
+///   - `"utf8"`, the default: `str`. Numbers become strings (`"17"`, `"0.5"`). Bools are refused.
 ///     Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str`
 ///     back preserves its bytes. But `print(value)` and `value.encode()` can raise
 ///     `UnicodeEncodeError` for it. `repr(value)` never does.
