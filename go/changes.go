@@ -86,19 +86,18 @@ func (h *Host) follow(ctx context.Context, filter Filter, yield func(Change, err
 		return err
 	}
 	defer feed.free()
-	return readAll(ctx, h.watcher, feed.next, yield)
+	return readAll(ctx, h.watcher, feed.next, feed.post, yield)
 }
 
-// readAll yields the items of next, and waits for news when there is none. It ends with the host.
+// readAll yields the items of next, and waits for a ticket if there is none. It ends with the host.
 func readAll[T any](
-	ctx context.Context, w *watcher, next func() (T, bool, error), yield func(T, error) bool,
+	ctx context.Context, w *watcher,
+	next func() (T, bool, error), post post, yield func(T, error) bool,
 ) error {
+	ticket, posted := w.addReader()
+	defer w.removeReader(ticket)
 	for {
 		isLast := w.isStopped()
-		news, err := w.next()
-		if err != nil {
-			return err
-		}
 		for {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -115,8 +114,12 @@ func readAll[T any](
 		if isLast {
 			return nil
 		}
+		if err := w.request(post, ticket); err != nil {
+			return err
+		}
 		select {
-		case <-news:
+		case <-posted:
+		case <-w.stopped:
 		case <-ctx.Done():
 		}
 	}
@@ -199,6 +202,10 @@ func (f *feed) next() (Change, bool, error) {
 	}
 	*f.change = C.plasmid_change{}
 	return change, true, nil
+}
+
+func (f *feed) post(news *C.plasmid_news, ticket C.uint64_t) error {
+	return check(&f.handle, C.plasmid_changes_post(f.handle, news, ticket))
 }
 
 // skip discards all changes, so that the next one is news.

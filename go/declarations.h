@@ -360,6 +360,10 @@ plasmid_status plasmid_news_wait_uninterrupted(const plasmid_news *news,
 plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
 plasmid_status plasmid_news_wake(const plasmid_news *news);
 plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
+plasmid_status plasmid_news_take_ticket(const plasmid_news *news, uint64_t *ticket);
+plasmid_status plasmid_changes_post(plasmid_changes *changes,
+                                    const plasmid_news *news,
+                                    uint64_t ticket);
 void plasmid_news_free(plasmid_news *news);
 typedef struct plasmid_live plasmid_live;
 typedef struct plasmid_diffs plasmid_diffs;
@@ -394,6 +398,9 @@ plasmid_status plasmid_live_diffs(const plasmid_live *live, plasmid_diffs **diff
 plasmid_status plasmid_diffs_next(plasmid_diffs *diffs,
                                   uint64_t timeout_ms,
                                   plasmid_items **items);
+plasmid_status plasmid_diffs_post(plasmid_diffs *diffs,
+                                  const plasmid_news *news,
+                                  uint64_t ticket);
 plasmid_status plasmid_items_next(plasmid_items *items, plasmid_item *item);
 void plasmid_items_free(plasmid_items *items);
 void plasmid_diffs_free(plasmid_diffs *diffs);
@@ -426,6 +433,9 @@ plasmid_status plasmid_host_messages(const plasmid_host *host,
 plasmid_status plasmid_messages_next(plasmid_messages *messages,
                                      uint64_t timeout_ms,
                                      plasmid_message *message);
+plasmid_status plasmid_messages_post(plasmid_messages *messages,
+                                     const plasmid_news *news,
+                                     uint64_t ticket);
 void plasmid_messages_free(plasmid_messages *messages);
 plasmid_status plasmid_total_add(plasmid_host *host,
                                  const char *prefix,

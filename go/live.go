@@ -93,7 +93,10 @@ func (l *Live) Diffs(ctx context.Context) iter.Seq2[Diff, error] {
 		C.plasmid_live_diffs(l.handle, &diffs)
 		defer C.plasmid_diffs_free(diffs)
 		next := func() (Diff, bool, error) { return l.nextDiff(diffs) }
-		if err := readAll(ctx, l.host.watcher, next, yield); err != nil {
+		post := func(news *C.plasmid_news, ticket C.uint64_t) error {
+			return check(&diffs, C.plasmid_diffs_post(diffs, news, ticket))
+		}
+		if err := readAll(ctx, l.host.watcher, next, post, yield); err != nil {
 			yield(Diff{}, err)
 		}
 	}

@@ -55,7 +55,7 @@ func (h *Host) Messages(ctx context.Context, prefix string) iter.Seq2[Message, e
 			cleanup.Stop()
 			defer free(reader.handle)
 			if failure = err; err == nil {
-				failure = readAll(ctx, h.watcher, reader.next, yield)
+				failure = readAll(ctx, h.watcher, reader.next, reader.post, yield)
 			}
 		}
 		if failure != nil {
@@ -68,6 +68,10 @@ type messageReader struct {
 	host   *Host
 	handle *C.plasmid_messages
 	used   sync.Mutex // stays locked from the start of the loop
+}
+
+func (r *messageReader) post(news *C.plasmid_news, ticket C.uint64_t) error {
+	return check(&r.handle, C.plasmid_messages_post(r.handle, news, ticket))
 }
 
 func (r *messageReader) next() (Message, bool, error) {

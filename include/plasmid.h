@@ -1451,7 +1451,7 @@ plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
 /**
  * A reader of a host's change feed. It tracks its own position in the feed.
  *
- * The host stores nothing per reader, so there can be any number of readers. A reader keeps its
+ * The host queues nothing for a reader, so there can be any number of readers. A reader keeps its
  * host's file open after `plasmid_host_free`, until the reader is freed too.
  */
 typedef struct plasmid_changes plasmid_changes;
@@ -1665,6 +1665,31 @@ PLASMID_API plasmid_status plasmid_news_wake(const plasmid_news *news);
  */
 PLASMID_API plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 
+/**
+ * Take one of the tickets that readers have posted to this notifier, in no particular order.
+ *
+ * With tickets, an event loop that has many readers calls only those that a change concerns:
+ *
+ * 1. Read a reader to its end. Then ask it for a ticket with `plasmid_changes_post`,
+ *    `plasmid_diffs_post` or `plasmid_messages_post`. The ticket is any number of yours.
+ * 2. After each signal of the notifier, take all tickets. Repeat step 1 for their readers.
+ *
+ * A request posts its ticket once, and replaces an earlier request of that reader. A ticket can
+ * come although there is nothing to read, and after its reader was freed.
+ *
+ * Returns `PLASMID_NOT_FOUND` if no ticket is posted.
+ */
+PLASMID_API plasmid_status plasmid_news_take_ticket(const plasmid_news *news, uint64_t *ticket);
+
+/**
+ * Post `ticket` to `news` once, as soon as this reader may have a change. See
+ * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ */
+PLASMID_API
+plasmid_status plasmid_changes_post(plasmid_changes *changes,
+                                    const plasmid_news *news,
+                                    uint64_t ticket);
+
 /** Free a notifier. NULL is allowed. */
 PLASMID_API void plasmid_news_free(plasmid_news *news);
 
@@ -1766,6 +1791,15 @@ plasmid_status plasmid_diffs_next(plasmid_diffs *diffs,
                                   uint64_t timeout_ms,
                                   plasmid_items **items);
 
+/**
+ * Post `ticket` to `news` once, as soon as this reader may have a difference. See
+ * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ */
+PLASMID_API
+plasmid_status plasmid_diffs_post(plasmid_diffs *diffs,
+                                  const plasmid_news *news,
+                                  uint64_t ticket);
+
 /** Get the next item. Returns `PLASMID_NOT_FOUND` at the end. */
 PLASMID_API plasmid_status plasmid_items_next(plasmid_items *items, plasmid_item *item);
 
@@ -1862,6 +1896,15 @@ plasmid_status plasmid_messages_next(plasmid_messages *messages,
                                      uint64_t timeout_ms,
                                      plasmid_message *message);
 
+/**
+ * Post `ticket` to `news` once, as soon as this reader may have a message. See
+ * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ */
+PLASMID_API
+plasmid_status plasmid_messages_post(plasmid_messages *messages,
+                                     const plasmid_news *news,
+                                     uint64_t ticket);
+
 /** Free a reader of messages, and its queue. NULL is allowed. */
 PLASMID_API void plasmid_messages_free(plasmid_messages *messages);
 
@@ -1869,8 +1912,7 @@ PLASMID_API void plasmid_messages_free(plasmid_messages *messages);
  * ---- Totals -------------------------------------------------------------------------------------
  *
  * A total is a sum to which every member can add. It has a name, and its keys start with a prefix.
- * An amount stays when its process ends. Without a node, only `plasmid_host_tick` advances the
- * time. docs/totals.md has the rules.
+ * An amount stays when its process ends. docs/totals.md has the rules.
  */
 
 /**
@@ -2816,8 +2858,8 @@ plasmid_status plasmid_node_join(plasmid_node *node,
 
 /**
  * Shut down a node. The node first sends its state to three other nodes, or to all if there are
- * fewer. This takes at most two seconds, or up to five minutes if a large state delays shared
- * writes. Closing it again does nothing. An event loop calls `plasmid_node_begin_close` instead.
+ * fewer. docs/lifecycle.md says how long that can take.
+ * Closing it again does nothing. An event loop calls `plasmid_node_begin_close` instead.
  *
  * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
  * file. A node without a file leaves the cluster, and its keys disappear.

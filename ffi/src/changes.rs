@@ -3,14 +3,16 @@
 use std::ffi::c_void;
 use std::sync::Mutex;
 
-use plasmid::{Change, Changes, Error, Filter, Host};
+use plasmid::{Change, Changes, Error, Watch};
 
 use crate::boundary::{Buffer, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::iterate::exhausted;
+use crate::news::plasmid_news;
 use crate::slice::plasmid_slice;
 use crate::status::{Outcome, plasmid_status};
+use crate::tickets::OwnNews;
 
 /// A key has a new value.
 pub const PLASMID_CHANGE_SET: u32 = 1;
@@ -67,7 +69,7 @@ const DEFAULT_PAGE_SIZE: usize = 1024;
 
 /// A reader of a host's change feed. It tracks its own position in the feed.
 ///
-/// The host stores nothing per reader, so there can be any number of readers. A reader keeps its
+/// The host queues nothing for a reader, so there can be any number of readers. A reader keeps its
 /// host's file open after `plasmid_host_free`, until the reader is freed too.
 pub struct plasmid_changes {
     inner: Inner<Mutex<ChangeReader>>,
@@ -114,13 +116,10 @@ pub struct plasmid_changes_options {
 }
 
 pub(crate) struct ChangeReader {
-    host: Host,
-    prefix: Vec<u8>,
-    participant: Vec<u8>,
-    page_size: usize,
-    /// The position at which `page` starts or, without a page, at which the next one will start.
-    /// Empty at the start of the feed.
-    cursor: Vec<u8>,
+    watch: Watch,
+    own_news: OwnNews,
+    /// The position at which `page` starts. `None` at the start of the feed.
+    page_start: Option<Vec<u8>>,
     /// The changes last copied from the host. `None` before the first read, and after the reader
     /// has reported the end of the feed.
     page: Option<Changes>,
@@ -152,16 +151,14 @@ impl ChangeReader {
     fn advance(&mut self) -> Result<(), Error> {
         let mut more = self.page.is_none();
         if let Some(page) = self.page.take_if(|page| self.next == page.len()) {
-            self.cursor = page.cursor;
             more = page.more;
             self.next = 0;
         }
         if more {
-            let given = |bytes| Some(bytes).filter(|bytes: &&[u8]| !bytes.is_empty());
-            let filter = Filter { prefix: &self.prefix, participant: given(&self.participant) };
-            match self.host.next_changes(given(&self.cursor), self.page_size, filter)? {
-                page if page.is_empty() => self.cursor = page.cursor,
-                page => self.page = Some(page),
+            self.page_start = self.watch.latest_cursor();
+            let page = self.watch.next_page()?;
+            if !page.is_empty() {
+                self.page = Some(page);
             }
         }
         Ok(())
@@ -169,9 +166,11 @@ impl ChangeReader {
 
     /// The position from which another reader can resume. Cursors exist only between pages, so a
     /// partly read page is repeated from its start.
-    fn cursor(&self) -> &[u8] {
-        let finished = self.page.as_ref().filter(|page| self.next == page.len());
-        finished.map_or(&self.cursor, |page| &page.cursor)
+    fn cursor(&self) -> Option<Vec<u8>> {
+        match &self.page {
+            Some(page) if self.next < page.len() => self.page_start.clone(),
+            _ => self.watch.latest_cursor(),
+        }
     }
 }
 
@@ -198,11 +197,9 @@ pub unsafe extern "C" fn plasmid_host_changes(
         // If a panic has poisoned the host, fail now instead of at the first read.
         host.read(|_| ())?;
         let mut reader = ChangeReader {
-            host: host.clone(),
-            prefix: Vec::new(),
-            participant: Vec::new(),
-            page_size: DEFAULT_PAGE_SIZE,
-            cursor: Vec::new(),
+            watch: host.watch().page_size(DEFAULT_PAGE_SIZE),
+            own_news: OwnNews::default(),
+            page_start: None,
             page: None,
             next: 0,
         };
@@ -211,11 +208,17 @@ pub unsafe extern "C" fn plasmid_host_changes(
             let [prefix, participant, cursor] = unsafe {
                 [prefix.input("prefix"), participant.input("participant"), cursor.input("cursor")]
             };
-            reader.prefix = prefix.bytes()?.to_vec();
-            reader.participant = participant.bytes()?.to_vec();
-            reader.cursor = cursor.bytes()?.to_vec();
+            reader.watch = reader.watch.prefix(prefix.bytes()?);
+            let participant = participant.bytes()?;
+            if !participant.is_empty() {
+                reader.watch = reader.watch.participant(participant);
+            }
+            let cursor = cursor.bytes()?;
+            if !cursor.is_empty() {
+                reader.watch = reader.watch.resume(cursor);
+            }
             if page_size > 0 {
-                reader.page_size = page_size;
+                reader.watch = reader.watch.page_size(page_size);
             }
         }
         Ok(Mutex::new(reader))
@@ -293,7 +296,22 @@ pub unsafe extern "C" fn plasmid_changes_cursor(
     out_len: *mut usize,
 ) -> plasmid_status {
     from_c!(Ref(changes), Buffer(out, out_cap, out_len));
-    changes.call(|reader| out.check()?.put(reader.cursor()))
+    changes.call(|reader| out.check()?.put(&reader.cursor().unwrap_or_default()))
+}
+
+/// Post `ticket` to `news` once, as soon as this reader may have a change. See
+/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_changes_post(
+    changes: *mut plasmid_changes,
+    news: *const plasmid_news,
+    ticket: u64,
+) -> plasmid_status {
+    from_c!(Ref(changes), Ref(news));
+    changes.call(|mut reader| {
+        let ChangeReader { watch, own_news, .. } = &mut *reader;
+        own_news.post(|| watch.news(), news, ticket)
+    })
 }
 
 /// Free a reader of changes. NULL is allowed.

@@ -9,9 +9,10 @@ use plasmid::{Diff, Diffs, Live, LiveEntry};
 use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
-use crate::news::timeout;
+use crate::news::{plasmid_news, timeout};
 use crate::slice::plasmid_slice;
 use crate::status::{Failure, PLASMID_TIMED_OUT, plasmid_status};
+use crate::tickets::OwnNews;
 
 /// A live view: the current keys with a prefix. Each call sees the host at one moment, so a batch
 /// appears at once. A view is thread-safe, and can outlive its host.
@@ -24,9 +25,14 @@ impl Concurrent for Live {}
 
 /// A reader of the differences of a view, for one thread at a time. It can outlive the view.
 pub struct plasmid_diffs {
-    inner: Inner<Mutex<Diffs>>,
+    inner: Inner<Mutex<DiffReader>>,
 }
-impl_handle!(plasmid_diffs, Mutex<Diffs>);
+impl_handle!(plasmid_diffs, Mutex<DiffReader>);
+
+pub(crate) struct DiffReader {
+    diffs: Diffs,
+    own_news: OwnNews,
+}
 
 /// An iterator over the entries, the owners or one difference of a view, or over names of totals.
 pub struct plasmid_items {
@@ -158,7 +164,9 @@ pub unsafe extern "C" fn plasmid_live_diffs(
     diffs: *mut *mut plasmid_diffs,
 ) -> plasmid_status {
     from_c!(Ref(live), Out(diffs));
-    live.create(diffs, |live| Ok(Mutex::new(live.diffs()?)))
+    live.create(diffs, |live| {
+        Ok(Mutex::new(DiffReader { diffs: live.diffs()?, own_news: OwnNews::default() }))
+    })
 }
 
 /// Wait for the next difference, for at most `timeout_ms`. `UINT64_MAX` means no timeout. Signals
@@ -177,8 +185,8 @@ pub unsafe extern "C" fn plasmid_diffs_next(
     items: *mut *mut plasmid_items,
 ) -> plasmid_status {
     from_c!(Ref(diffs), Out(items));
-    diffs.create(items, |mut diffs| {
-        let diff = diffs.next_timeout(timeout(timeout_ms).unwrap_or(Duration::MAX))?;
+    diffs.create(items, |mut reader| {
+        let diff = reader.diffs.next_timeout(timeout(timeout_ms).unwrap_or(Duration::MAX))?;
         let timed_out = || Failure::new(PLASMID_TIMED_OUT, "the view has not changed");
         Ok(items_of(rows(diff.ok_or_else(timed_out)?)))
     })
@@ -208,6 +216,21 @@ pub unsafe extern "C" fn plasmid_items_next(
 pub unsafe extern "C" fn plasmid_items_free(items: *mut plasmid_items) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(items) };
+}
+
+/// Post `ticket` to `news` once, as soon as this reader may have a difference. See
+/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_diffs_post(
+    diffs: *mut plasmid_diffs,
+    news: *const plasmid_news,
+    ticket: u64,
+) -> plasmid_status {
+    from_c!(Ref(diffs), Ref(news));
+    diffs.call(|mut reader| {
+        let DiffReader { diffs, own_news, .. } = &mut *reader;
+        own_news.post(|| diffs.news(), news, ticket)
+    })
 }
 
 /// Free a reader of differences. NULL is allowed.

@@ -9,8 +9,10 @@ use crate::boundary::{Input, Out, from_c};
 use crate::cancel::in_slices;
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
+use crate::news::plasmid_news;
 use crate::slice::plasmid_slice;
 use crate::status::{Failure, PLASMID_TIMED_OUT, plasmid_status};
+use crate::tickets::OwnNews;
 
 /// The sender has sent this topic and value.
 pub const PLASMID_MESSAGE: u32 = 1;
@@ -26,6 +28,7 @@ impl_handle!(plasmid_messages, Mutex<MessageReader>);
 
 pub(crate) struct MessageReader {
     messages: Messages,
+    own_news: OwnNews,
     /// The message to which the C program has slices.
     lent: Option<Message>,
 }
@@ -93,7 +96,8 @@ pub unsafe extern "C" fn plasmid_host_messages(
 ) -> plasmid_status {
     from_c!(Ref(host), Input(prefix, prefix_len), Out(messages));
     host.create(messages, |host| {
-        Ok(Mutex::new(MessageReader { messages: host.messages(prefix.bytes()?)?, lent: None }))
+        let messages = host.messages(prefix.bytes()?)?;
+        Ok(Mutex::new(MessageReader { messages, own_news: OwnNews::default(), lent: None }))
     })
 }
 
@@ -129,6 +133,21 @@ fn lend(message: &Message) -> plasmid_message {
         [message.topic(), message.value()].map(|it| plasmid_slice::lend((!is_gap).then_some(it)));
     let kind = if is_gap { PLASMID_GAP } else { PLASMID_MESSAGE };
     plasmid_message { sender: plasmid_slice::lend(Some(message.sender())), topic, value, kind }
+}
+
+/// Post `ticket` to `news` once, as soon as this reader may have a message. See
+/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_messages_post(
+    messages: *mut plasmid_messages,
+    news: *const plasmid_news,
+    ticket: u64,
+) -> plasmid_status {
+    from_c!(Ref(messages), Ref(news));
+    messages.call(|mut reader| {
+        let MessageReader { messages, own_news, .. } = &mut *reader;
+        own_news.post(|| messages.news(), news, ticket)
+    })
 }
 
 /// Free a reader of messages, and its queue. NULL is allowed.

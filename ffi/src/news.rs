@@ -1,9 +1,10 @@
 //! `plasmid_news`: waiting for changes to a host.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use plasmid::{Error, News};
+use plasmid::{Error, News, Tickets};
 
 use crate::boundary::{Out, from_c};
 use crate::cancel::in_slices;
@@ -28,6 +29,7 @@ impl_handle!(plasmid_news, Notifier);
 
 pub(crate) struct Notifier {
     news: News,
+    pub(crate) tickets: Arc<Tickets>,
     has_waiter: AtomicBool,
     has_warned: AtomicBool,
 }
@@ -58,7 +60,9 @@ pub unsafe extern "C" fn plasmid_news_new(
 ) -> plasmid_status {
     from_c!(Ref(host), Out(news));
     host.create(news, |host| {
-        Ok(Notifier { news: host.news()?, has_waiter: false.into(), has_warned: false.into() })
+        let news = host.news()?;
+        let tickets = news.tickets();
+        Ok(Notifier { news, tickets, has_waiter: false.into(), has_warned: false.into() })
     })
 }
 

@@ -140,6 +140,7 @@ static void check_changes(void) {
   OK(plasmid_host_changes(host, NULL, &changes));
   INVALID(plasmid_changes_next(NULL, &change));
   INVALID(plasmid_changes_next(changes, NULL));
+  INVALID(plasmid_changes_post(changes, NULL, 1));
   INVALID(plasmid_changes_cursor(NULL, out, sizeof out, &len));
   WRONG_BUFFERS(plasmid_changes_cursor, changes);
   plasmid_changes_free(changes);
@@ -155,6 +156,7 @@ static void check_news(void) {
   INVALID(plasmid_news_fd(news, NULL));
   INVALID(plasmid_news_wait(NULL, 0));
   INVALID(plasmid_news_wake(NULL));
+  INVALID(plasmid_news_take_ticket(news, NULL));
   plasmid_perror(NULL, NULL, PLASMID_OK);
   CHECK(fd == 77);
   plasmid_news_free(news);

@@ -19,6 +19,7 @@ static void wrong_arguments(plasmid_host *host, plasmid_live *live, plasmid_diff
   FAILS(diffs, plasmid_live_diffs(NULL, &created));
   WRONG_BUFFERS(plasmid_live_owner, live, BYTES("k"));
   INVALID(plasmid_diffs_next(diffs, 0, NULL));
+  INVALID(plasmid_diffs_post(diffs, NULL, 1));
   INVALID(plasmid_items_next(NULL, &item));
 }
 

@@ -11,6 +11,7 @@ static void wrong_arguments(plasmid_host *host, plasmid_messages *messages) {
   INVALID(plasmid_host_send(host, "a", TOO_LONG, BYTES("t"), BYTES("v")));
   FAILS(messages, plasmid_host_messages(host, NULL, 1, &created));
   INVALID(plasmid_messages_next(messages, 0, NULL));
+  INVALID(plasmid_messages_post(messages, NULL, 1));
 }
 
 int main(void) {

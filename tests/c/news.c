@@ -52,6 +52,61 @@ static void a_change_is_news_after_everything_was_read(void) {
   plasmid_news_free(news);
 }
 
+enum { CHANGES = 1, DIFFS = 2, MESSAGES = 4 };
+
+// Returns the sum of the posted tickets.
+static uint64_t take_tickets(plasmid_news *news) {
+  uint64_t sum = 0;
+  for (uint64_t ticket; !plasmid_news_take_ticket(news, &ticket);) sum += ticket;
+  return sum;
+}
+
+static void only_the_reader_that_a_change_concerns_posts_its_ticket(void) {
+  plasmid_news *news = NULL;
+  plasmid_changes *changes = NULL;
+  plasmid_live *live = NULL;
+  plasmid_diffs *diffs = NULL;
+  plasmid_messages *messages = NULL;
+  OK(plasmid_news_new(a, &news));
+  OK(plasmid_host_changes_with(a, BYTES("c/"), NULL, 0, NULL, 0, 0, &changes));
+  OK(plasmid_host_live(a, BYTES("d/"), &live));
+  OK(plasmid_live_diffs(live, &diffs));
+  OK(plasmid_host_messages(a, BYTES("m/"), &messages));
+
+  // The first request is answered at once.
+  for (int i = 0; i < 2; i++) {
+    plasmid_items *items = NULL;
+    plasmid_message message;
+    read_all(changes);
+    TIMED_OUT(plasmid_diffs_next(diffs, 0, &items));
+    plasmid_items_free(items);
+    TIMED_OUT(plasmid_messages_next(messages, 0, &message));
+    plasmid_news_wait(news, 0);
+    OK(plasmid_changes_post(changes, news, CHANGES));
+    OK(plasmid_diffs_post(diffs, news, DIFFS));
+    OK(plasmid_messages_post(messages, news, MESSAGES));
+    CHECK_STATUS(i == 0 ? PLASMID_OK : PLASMID_TIMED_OUT, plasmid_news_wait(news, 0));
+    CHECK(take_tickets(news) == (i == 0 ? CHANGES + DIFFS + MESSAGES : 0));
+  }
+  OK(plasmid_host_set(a, BYTES("other"), BYTES("v"), NULL));
+  OK(plasmid_host_broadcast(a, BYTES("other"), BYTES("v")));
+  CHECK(take_tickets(news) == 0);
+  OK(plasmid_host_set(a, BYTES("d/1"), BYTES("v"), NULL));
+  CHECK(take_tickets(news) == DIFFS);
+  OK(plasmid_host_broadcast(a, BYTES("m/1"), BYTES("v")));
+  CHECK(take_tickets(news) == MESSAGES);
+
+  OK(plasmid_host_close(a));
+  CHECK(take_tickets(news) == CHANGES);
+  OK(plasmid_changes_post(changes, news, CHANGES));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_changes_post(changes, news, CHANGES));
+  plasmid_messages_free(messages);
+  plasmid_diffs_free(diffs);
+  plasmid_live_free(live);
+  plasmid_changes_free(changes);
+  plasmid_news_free(news);
+}
+
 static void a_signal_ends_a_wait(void) {
   plasmid_news *news = NULL;
   OK(plasmid_news_new(a, &news));
@@ -108,6 +163,7 @@ static void other_hosts_have_everything(void) {
 
 int main(void) {
   run(a_change_is_news_after_everything_was_read);
+  run(only_the_reader_that_a_change_concerns_posts_its_ticket);
   run(a_signal_ends_a_wait);
   run(other_hosts_have_everything);
   return 0;

@@ -38,6 +38,7 @@ impl Host {
             prefix: Vec::new(),
             participant: None,
             cursor: None,
+            page_size: PAGE_SIZE,
             page: None,
             position: 0,
             sleeper: Sleeper::default(),
@@ -56,6 +57,7 @@ pub struct Watch {
     host: Host,
     prefix: Vec<u8>,
     participant: Option<Vec<u8>>,
+    page_size: usize,
     /// The position before `page`.
     cursor: Option<Vec<u8>>,
     page: Option<Arc<Changes>>,
@@ -95,6 +97,12 @@ impl Watch {
     /// Selects only the changes of this participant, and the shared keys that it wrote last.
     pub fn participant(self, id: impl AsRef<[u8]>) -> Self {
         Watch { participant: Some(id.as_ref().to_vec()), ..self }
+    }
+
+    /// Sets about how many changes are copied from the host at a time.
+    #[doc(hidden)]
+    pub fn page_size(self, page_size: usize) -> Self {
+        Watch { page_size, ..self }
     }
 
     /// Continues from the [`cursor`](Watch::cursor) of an earlier iterator of this host.
@@ -182,7 +190,8 @@ impl Watch {
 
     fn page_at_cursor(&self) -> Result<Changes, Error> {
         let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
-        self.host.next_changes_for(self.sleeper.number(), self.cursor.as_deref(), PAGE_SIZE, filter)
+        let cursor = self.cursor.as_deref();
+        self.host.next_changes_for(self.sleeper.number(), cursor, self.page_size, filter)
     }
 
     /// Returns the next changes, or none. A binding calls this instead of

@@ -12,6 +12,7 @@ use crate::sys::{EndedPipe, HAS_PIPES, Pipe, Sleep};
 use crate::wait::deadline::WaitDeadline;
 use crate::wake::interests::{Interests, Number};
 use crate::wake::signal::Signal;
+use crate::wake::tickets::Tickets;
 use crate::wake::wakeups::SiblingWrites as _;
 
 impl Host {
@@ -143,6 +144,13 @@ impl News {
     #[doc(hidden)]
     pub fn another(&self) -> Result<News, Error> {
         News::new(&self.host, self.interest.clone())
+    }
+
+    /// Returns a new list of tickets, which signals this handle when one is posted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn tickets(&self) -> Arc<Tickets> {
+        Tickets::setting(self.signal.clone())
     }
 
     /// Waits until this handle is signalled, and resets it. Returns `false` on timeout. A `timeout`

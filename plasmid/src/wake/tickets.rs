@@ -18,7 +18,7 @@ use crate::wake::signal::Signal;
 #[derive(Debug)]
 pub struct Tickets {
     posted: Mutex<Vec<u64>>,
-    signal: Signal,
+    signal: Arc<Signal>,
     /// The value of [`forks`] when it was created.
     forks: u64,
 }
@@ -44,7 +44,11 @@ impl Tickets {
     /// Creates an empty list.
     #[must_use]
     pub fn new() -> Arc<Self> {
-        Arc::new(Tickets { posted: Mutex::default(), signal: Signal::default(), forks: forks() })
+        Tickets::setting(Arc::default())
+    }
+
+    pub(crate) fn setting(signal: Arc<Signal>) -> Arc<Self> {
+        Arc::new(Tickets { posted: Mutex::default(), signal, forks: forks() })
     }
 
     /// Returns a waker that posts `number`.
@@ -60,6 +64,18 @@ impl Tickets {
         }
         self.signal.take();
         Some(std::mem::take(&mut self.posted()))
+    }
+
+    /// Takes one posted number, and leaves the signal as it is.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`].
+    pub fn take_one(&self) -> Result<Option<u64>, Error> {
+        if self.forks != forks() {
+            return Err(Error::Forked);
+        }
+        Ok(self.posted().pop())
     }
 
     /// Blocks until a number is posted. It can return earlier.
