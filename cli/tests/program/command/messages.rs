@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid::core::internal::Scope;
-use plasmid::{Error, Node, Quorum};
+use plasmid::{Error, MemberState, Node, Quorum};
 
 use crate::cluster::{Cluster, PATIENCE, eventually};
 use crate::command::watch::Watcher;
@@ -37,6 +37,19 @@ fn a_sender_confirms_nothing_and_is_not_awaited() {
         assert!(matches!(seen, Err(Error::TimedOut(_))), "{seen:?}");
     }
     host.wait_seen_by(None, Quorum::default().all_peers(), PATIENCE).expect("nobody to wait for");
+}
+
+#[test]
+fn a_sender_that_waits_stays_alive() {
+    let mut cluster = Cluster::of(0);
+    cluster.add("m0", |node| node.option("failure_timeout_ms", 1_000));
+    let sender = Node::builder(&cluster.name).scope(Scope::Key([].into())).start().expect("a node");
+    sender.wait_ready(PATIENCE).expect("an end of the search");
+    let states =
+        || Vec::from_iter(cluster.nodes[0].members().expect("a node").iter().map(|it| it.state));
+    eventually("the sender is a member", || states().len() == 2);
+    std::thread::sleep(Duration::from_secs(4));
+    assert_eq!(states(), [MemberState::Alive; 2]);
 }
 
 #[test]
