@@ -259,8 +259,8 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
         let all = edits.len();
         let more = step.len();
         *standing() = Some(format!(
-            "the first {done} of {all} keys are confirmed, and the next {more} may have arrived: \
-             it is safe to run the command again"
+            "the first {done} of {all} keys have reached a member, and the next {more} may have \
+             arrived: it is safe to run the command again"
         ));
         let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
         let writes: Result<Writes> = visit.write(write)?;
@@ -274,7 +274,7 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
         }
         done += step.len();
         progress.renew();
-        progress.show(&format!("{done} of {} keys are confirmed", edits.len()));
+        progress.show(&format!("{done} of {} keys have reached a member", edits.len()));
         // A step should take a third of the timeout.
         let factor = visit.timeout.div_duration_f64(3 * start.elapsed()).min(8.0);
         size = ((bytes as f64 * factor) as usize).clamp(STEP_BYTES.0, STEP_BYTES.1);

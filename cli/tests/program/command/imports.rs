@@ -157,7 +157,7 @@ fn an_import_that_stops_says_how_many_keys_are_confirmed() {
     // The check before the import counts only the bytes of keys and values.
     cluster.add("m0", |node| node.option("state_bytes", 500_000));
     let file = String::from_iter((1_000..4_000).map(|at| format!("{at}={at:060}\n")));
-    let ran = cluster.feed("import -", file.as_bytes()).fails(4, " of 3000 keys are confirmed");
+    let ran = cluster.feed("import -", file.as_bytes()).fails(4, " of 3000 keys have reached");
     let done = (1..3_000).find(|done| ran.error.contains(&format!("the first {done} of")));
     let mut confirmed = (1_000..).take(done.expect("a confirmed step"));
     assert!(confirmed.all(|at| shared(cluster.host(), at.to_string()).is_some()));
@@ -183,5 +183,5 @@ fn an_interrupted_import_says_how_many_keys_are_confirmed() {
     crate::cluster::signal(&import, "TERM");
     let output = import.wait_with_output().expect("an end");
     let error = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && error.contains(" of 3000 keys are confirmed"), "{error}");
+    assert!(!output.status.success() && error.contains(" of 3000 keys have reached"), "{error}");
 }
