@@ -42,13 +42,13 @@ fn a_sender_confirms_nothing_and_is_not_awaited() {
 #[test]
 fn a_sender_that_waits_stays_alive() {
     let mut cluster = Cluster::of(0);
-    cluster.add("m0", |node| node.option("failure_timeout_ms", 1_000));
+    cluster.add("m0", |node| node.option("failure_timeout_ms", 2_000));
     let sender = Node::builder(&cluster.name).scope(Scope::Key([].into())).start().expect("a node");
     sender.wait_ready(PATIENCE).expect("an end of the search");
     let states =
         || Vec::from_iter(cluster.nodes[0].members().expect("a node").iter().map(|it| it.state));
     eventually("the sender is a member", || states().len() == 2);
-    std::thread::sleep(Duration::from_secs(4));
+    std::thread::sleep(Duration::from_secs(5));
     assert_eq!(states(), [MemberState::Alive; 2]);
 }
 
