@@ -3,10 +3,7 @@ package plasmid
 // #include "declarations.h"
 import "C"
 
-import (
-	"errors"
-	"sync"
-)
+import "sync"
 
 // A watcher wakes the goroutines that wait for one host. They share one notifier of the library, so
 // a further goroutine costs neither a thread nor a descriptor. A reader waits for its ticket, and
@@ -69,7 +66,7 @@ func (w *watcher) removeReader(ticket C.uint64_t) {
 	delete(w.readers, ticket)
 }
 
-// request asks for a ticket. A closed host posts none, but its watcher stops.
+// request asks for a ticket. It does nothing after the watcher has stopped.
 func (w *watcher) request(post post, ticket C.uint64_t) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -79,10 +76,7 @@ func (w *watcher) request(post post, ticket C.uint64_t) error {
 	if err := w.start(); err != nil {
 		return err
 	}
-	if err := post(w.news, ticket); !errors.Is(err, ErrClosed) {
-		return err
-	}
-	return nil
+	return post(w.news, ticket)
 }
 
 // start creates the notifier, unless it exists.

@@ -1666,13 +1666,14 @@ PLASMID_API plasmid_status plasmid_news_wake(const plasmid_news *news);
 PLASMID_API plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 
 /**
- * Take one of the tickets that readers have posted to this notifier, in no particular order.
+ * Take the oldest ticket that a reader has posted to this notifier.
  *
  * With tickets, an event loop that has many readers calls only those that a change concerns:
  *
- * 1. Read a reader to its end. Then ask it for a ticket with `plasmid_changes_post`,
- *    `plasmid_diffs_post` or `plasmid_messages_post`. The ticket is any number of yours.
- * 2. After each signal of the notifier, take all tickets. Repeat step 1 for their readers.
+ * 1. Ask each reader for a ticket with `plasmid_changes_post`, `plasmid_diffs_post` or
+ *    `plasmid_messages_post`. The ticket is any number of yours.
+ * 2. After each signal of the notifier, take all tickets. Read from each of their readers, and
+ *    ask it again.
  *
  * A request posts its ticket once, and replaces an earlier request of that reader. A ticket can
  * come although there is nothing to read, and after its reader was freed.
@@ -1683,7 +1684,7 @@ PLASMID_API plasmid_status plasmid_news_take_ticket(const plasmid_news *news, ui
 
 /**
  * Post `ticket` to `news` once, as soon as this reader may have a change. See
- * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ * `plasmid_news_take_ticket`.
  */
 PLASMID_API
 plasmid_status plasmid_changes_post(plasmid_changes *changes,
@@ -1793,7 +1794,7 @@ plasmid_status plasmid_diffs_next(plasmid_diffs *diffs,
 
 /**
  * Post `ticket` to `news` once, as soon as this reader may have a difference. See
- * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ * `plasmid_news_take_ticket`.
  */
 PLASMID_API
 plasmid_status plasmid_diffs_post(plasmid_diffs *diffs,
@@ -1898,7 +1899,7 @@ plasmid_status plasmid_messages_next(plasmid_messages *messages,
 
 /**
  * Post `ticket` to `news` once, as soon as this reader may have a message. See
- * `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+ * `plasmid_news_take_ticket`.
  */
 PLASMID_API
 plasmid_status plasmid_messages_post(plasmid_messages *messages,

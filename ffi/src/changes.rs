@@ -132,6 +132,7 @@ impl ChangeReader {
     /// the end of the feed.
     fn next(&mut self) -> Outcome<plasmid_change> {
         self.advance()?;
+        self.own_news.is_at_end = self.page.is_none();
         let page = self.page.as_ref().ok_or_else(exhausted)?;
         let change = page.get(self.next).ok_or_else(exhausted)?;
         self.next += 1;
@@ -155,6 +156,7 @@ impl ChangeReader {
             self.next = 0;
         }
         if more {
+            self.own_news.reset();
             self.page_start = self.watch.latest_cursor();
             let page = self.watch.next_page()?;
             if !page.is_empty() {
@@ -300,7 +302,7 @@ pub unsafe extern "C" fn plasmid_changes_cursor(
 }
 
 /// Post `ticket` to `news` once, as soon as this reader may have a change. See
-/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+/// `plasmid_news_take_ticket`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_changes_post(
     changes: *mut plasmid_changes,

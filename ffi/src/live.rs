@@ -186,9 +186,11 @@ pub unsafe extern "C" fn plasmid_diffs_next(
 ) -> plasmid_status {
     from_c!(Ref(diffs), Out(items));
     diffs.create(items, |mut reader| {
-        let diff = reader.diffs.next_timeout(timeout(timeout_ms).unwrap_or(Duration::MAX))?;
+        reader.own_news.reset();
+        let diff = reader.diffs.next_timeout(timeout(timeout_ms).unwrap_or(Duration::MAX));
+        reader.own_news.is_at_end = !matches!(diff, Ok(Some(_)));
         let timed_out = || Failure::new(PLASMID_TIMED_OUT, "the view has not changed");
-        Ok(items_of(rows(diff.ok_or_else(timed_out)?)))
+        Ok(items_of(rows(diff?.ok_or_else(timed_out)?)))
     })
 }
 
@@ -219,7 +221,7 @@ pub unsafe extern "C" fn plasmid_items_free(items: *mut plasmid_items) {
 }
 
 /// Post `ticket` to `news` once, as soon as this reader may have a difference. See
-/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+/// `plasmid_news_take_ticket`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_diffs_post(
     diffs: *mut plasmid_diffs,

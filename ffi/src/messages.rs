@@ -118,9 +118,11 @@ pub unsafe extern "C" fn plasmid_messages_next(
     in_slices(timeout_ms, |time| {
         messages.call(|mut reader| {
             let place = message.required()?;
-            let next = reader.messages.next_timeout(time)?;
+            reader.own_news.reset();
+            let next = reader.messages.next_timeout(time);
+            reader.own_news.is_at_end = !matches!(next, Ok(Some(_)));
             let next =
-                next.ok_or_else(|| Failure::new(PLASMID_TIMED_OUT, "there is no message"))?;
+                next?.ok_or_else(|| Failure::new(PLASMID_TIMED_OUT, "there is no message"))?;
             place.put(lend(reader.lent.insert(next)));
             Ok(())
         })
@@ -136,7 +138,7 @@ fn lend(message: &Message) -> plasmid_message {
 }
 
 /// Post `ticket` to `news` once, as soon as this reader may have a message. See
-/// `plasmid_news_take_ticket`. Returns `PLASMID_CLOSED` instead if nothing more can come.
+/// `plasmid_news_take_ticket`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_messages_post(
     messages: *mut plasmid_messages,

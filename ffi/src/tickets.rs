@@ -9,39 +9,53 @@ use crate::handle::Ref;
 use crate::news::plasmid_news;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// The signal of one reader. The first request for a ticket creates it.
+/// Tells when one reader may have something to read.
 #[derive(Default)]
-pub(crate) struct OwnNews(Option<News>);
+pub(crate) struct OwnNews {
+    /// The first request for a ticket creates it.
+    news: Option<News>,
+    /// Whether the last read has found nothing. Only such a reader is signalled.
+    pub(crate) is_at_end: bool,
+}
 
 impl OwnNews {
-    /// Posts `ticket` to `notifier` as soon as the reader is signalled.
+    /// Call this before the reader asks the host for more.
+    pub(crate) fn reset(&self) {
+        if let Some(news) = &self.news {
+            // The read reports any error.
+            let _ = news.wait(Some(Duration::ZERO));
+        }
+    }
+
+    /// Posts `ticket` to `notifier` as soon as the reader may have something.
     pub(crate) fn post(
         &mut self,
         create: impl FnOnce() -> Result<News, Error>,
         notifier: Ref<'_, plasmid_news>,
         ticket: u64,
     ) -> Outcome {
-        let waker = notifier.try_compute(|it| Ok(it.tickets.waker(ticket)))?;
-        let own = match &self.0 {
-            Some(own) => own,
-            None => self.0.insert(create()?),
+        let tickets = notifier.try_compute(|it| Ok(it.tickets.clone()))?;
+        tickets.check_process()?;
+        let news = match &self.news {
+            Some(news) => news,
+            None => self.news.insert(create()?),
         };
-        if own.wait(Some(Duration::ZERO))? {
-            waker.wake();
-        } else {
-            own.wake_when_signalled(&waker);
+        if !self.is_at_end {
+            news.wake();
         }
+        news.wake_when_signalled(&tickets.waker(ticket));
         Ok(())
     }
 }
 
-/// Take one of the tickets that readers have posted to this notifier, in no particular order.
+/// Take the oldest ticket that a reader has posted to this notifier.
 ///
 /// With tickets, an event loop that has many readers calls only those that a change concerns:
 ///
-/// 1. Read a reader to its end. Then ask it for a ticket with `plasmid_changes_post`,
-///    `plasmid_diffs_post` or `plasmid_messages_post`. The ticket is any number of yours.
-/// 2. After each signal of the notifier, take all tickets. Repeat step 1 for their readers.
+/// 1. Ask each reader for a ticket with `plasmid_changes_post`, `plasmid_diffs_post` or
+///    `plasmid_messages_post`. The ticket is any number of yours.
+/// 2. After each signal of the notifier, take all tickets. Read from each of their readers, and
+///    ask it again.
 ///
 /// A request posts its ticket once, and replaces an earlier request of that reader. A ticket can
 /// come although there is nothing to read, and after its reader was freed.

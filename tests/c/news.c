@@ -2,6 +2,7 @@
 
 #define _POSIX_C_SOURCE 200809L
 
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
@@ -98,13 +99,45 @@ static void only_the_reader_that_a_change_concerns_posts_its_ticket(void) {
 
   OK(plasmid_host_close(a));
   CHECK(take_tickets(news) == CHANGES);
-  OK(plasmid_changes_post(changes, news, CHANGES));
-  CHECK_STATUS(PLASMID_CLOSED, plasmid_changes_post(changes, news, CHANGES));
   plasmid_messages_free(messages);
   plasmid_diffs_free(diffs);
   plasmid_live_free(live);
   plasmid_changes_free(changes);
   plasmid_news_free(news);
+}
+
+static void readers_take_turns_and_post_until_they_have_read_everything(void) {
+  plasmid_news *news = NULL;
+  plasmid_changes *readers[2] = {NULL, NULL};
+  OK(plasmid_news_new(a, &news));
+  for (char key = 'a'; key < 'a' + 20; key++) OK(plasmid_host_set(a, &key, 1, BYTES("v"), NULL));
+  for (uint64_t i = 0; i < 2; i++) {
+    OK(plasmid_host_changes_with(a, NULL, 0, NULL, 0, NULL, 0, 4, &readers[i]));
+    OK(plasmid_changes_post(readers[i], news, i));
+  }
+  int sets = 0;
+  uint64_t ticket = 0;
+  for (uint64_t turn = 0; !plasmid_news_take_ticket(news, &ticket); turn++) {
+    plasmid_change change;
+    CHECK(ticket == turn % 2 && turn < 100);
+    if (!plasmid_changes_next(readers[ticket], &change)) sets += change.kind == PLASMID_CHANGE_SET;
+    OK(plasmid_changes_post(readers[ticket], news, ticket));
+  }
+  CHECK(sets == 40);
+
+  // One write brings one ticket.
+  OK(plasmid_host_set(a, BYTES("k"), BYTES("w"), NULL));
+  CHECK(take_tickets(news) == 1);
+  read_all(readers[1]);
+  OK(plasmid_changes_post(readers[1], news, 1));
+  CHECK(take_tickets(news) == 0);
+
+  // A request does not keep the notifier's descriptor open.
+  int fd = -1;
+  OK(plasmid_news_fd(news, &fd));
+  plasmid_news_free(news);
+  CHECK(fcntl(fd, F_GETFD) == -1);
+  for (int i = 0; i < 2; i++) plasmid_changes_free(readers[i]);
 }
 
 static void a_signal_ends_a_wait(void) {
@@ -164,6 +197,7 @@ static void other_hosts_have_everything(void) {
 int main(void) {
   run(a_change_is_news_after_everything_was_read);
   run(only_the_reader_that_a_change_concerns_posts_its_ticket);
+  run(readers_take_turns_and_post_until_they_have_read_everything);
   run(a_signal_ends_a_wait);
   run(other_hosts_have_everything);
   return 0;

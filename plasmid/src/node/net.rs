@@ -399,6 +399,8 @@ pub(crate) fn run(driver: Driver) {
             let note = Warning::from(format!("the node has stopped: {error}"));
             let lines = mailbox.publish(None, vec![note], wall_clock());
             mailbox.end(error.clone(), (None, Some(error)));
+            // A panic may have poisoned the host, which every reader must learn.
+            host.lock().wakeups.wake_all();
             lines.iter().for_each(|line| log::warn!(target: "plasmid", "{line}"));
         }
     }

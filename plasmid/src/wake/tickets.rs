@@ -6,7 +6,8 @@
 //! The loop drains its descriptor, and then takes all tickets. A change posts a ticket, and then
 //! signals if it is the first. A mutex orders the two, so no wake-up is lost.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Wake, Waker};
 
 use crate::error::Error;
@@ -17,7 +18,7 @@ use crate::wake::signal::Signal;
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct Tickets {
-    posted: Mutex<Vec<u64>>,
+    posted: Mutex<VecDeque<u64>>,
     signal: Arc<Signal>,
     /// The value of [`forks`] when it was created.
     forks: u64,
@@ -25,17 +26,19 @@ pub struct Tickets {
 
 struct Ticket {
     number: u64,
-    tickets: Arc<Tickets>,
+    /// A waiting reader does not keep the descriptor of an ended loop open.
+    tickets: Weak<Tickets>,
 }
 
 impl Wake for Ticket {
     fn wake(self: Arc<Self>) {
-        let mut posted = self.tickets.posted();
-        posted.push(self.number);
+        let Some(tickets) = self.tickets.upgrade() else { return };
+        let mut posted = tickets.posted();
+        posted.push_back(self.number);
         let is_first = posted.len() == 1;
         drop(posted);
         if is_first {
-            self.tickets.signal.set();
+            tickets.signal.set();
         }
     }
 }
@@ -54,28 +57,33 @@ impl Tickets {
     /// Returns a waker that posts `number`.
     #[must_use]
     pub fn waker(self: &Arc<Self>, number: u64) -> Waker {
-        Waker::from(Arc::new(Ticket { number, tickets: self.clone() }))
+        Waker::from(Arc::new(Ticket { number, tickets: Arc::downgrade(self) }))
     }
 
     /// Takes the posted numbers. A forked child gets `None`, and must end all waits instead.
     pub fn take(&self) -> Option<Vec<u64>> {
-        if self.forks != forks() {
-            return None;
-        }
+        self.check_process().ok()?;
         self.signal.take();
-        Some(std::mem::take(&mut self.posted()))
+        Some(std::mem::take(&mut *self.posted()).into())
     }
 
-    /// Takes one posted number, and leaves the signal as it is.
+    /// Takes the oldest posted number, and leaves the signal as it is.
     ///
     /// # Errors
     ///
     /// [`Error::Forked`].
     pub fn take_one(&self) -> Result<Option<u64>, Error> {
-        if self.forks != forks() {
-            return Err(Error::Forked);
-        }
-        Ok(self.posted().pop())
+        self.check_process()?;
+        Ok(self.posted().pop_front())
+    }
+
+    /// Fails in a forked child, which shares the descriptor with its parent.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`].
+    pub fn check_process(&self) -> Result<(), Error> {
+        if self.forks == forks() { Ok(()) } else { Err(Error::Forked) }
     }
 
     /// Blocks until a number is posted. It can return earlier.
@@ -99,7 +107,7 @@ impl Tickets {
         Ok(Some(self.signal.pipe()?.number()))
     }
 
-    fn posted(&self) -> MutexGuard<'_, Vec<u64>> {
+    fn posted(&self) -> MutexGuard<'_, VecDeque<u64>> {
         self.posted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
