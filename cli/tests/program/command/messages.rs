@@ -40,6 +40,7 @@ fn a_sender_confirms_nothing_and_is_not_awaited() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sender_that_waits_stays_alive() {
     let mut cluster = Cluster::of(0);
     cluster.add("m0", |node| node.option("failure_timeout_ms", 2_000));
@@ -48,7 +49,7 @@ fn a_sender_that_waits_stays_alive() {
     let states =
         || Vec::from_iter(cluster.nodes[0].members().expect("a node").iter().map(|it| it.state));
     eventually("the sender is a member", || states().len() == 2);
-    std::thread::sleep(Duration::from_secs(5));
+    std::thread::sleep(Duration::from_secs(10));
     assert_eq!(states(), [MemberState::Alive; 2]);
 }
 
