@@ -516,7 +516,9 @@ impl Engine {
         self.layout.on_arrival(arrival, context!(self));
         self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
-        self.rounds.on_change(arrival.link);
+        // A visitor needs only its first round. Each further one makes the peer search its keys.
+        let is_member = self.membership.card().is_some();
+        self.rounds.on_change(if is_member { None } else { arrival.link });
         self.membership.on_change(self.now)
     }
 

@@ -97,10 +97,10 @@ impl Rounds {
         !self.pushless.is_empty()
     }
 
-    /// Schedules a round on every connection that carries no pushes, except the change's `source`.
+    /// Schedules a round on every connection that carries no pushes, but not on `except`.
     #[inline]
-    pub(super) fn on_change(&mut self, source: Option<LinkId>) {
-        for link in Vec::from_iter(self.pushless.extract_if(.., |link| Some(*link) != source)) {
+    pub(super) fn on_change(&mut self, except: Option<LinkId>) {
+        for link in Vec::from_iter(self.pushless.extract_if(.., |link| Some(*link) != except)) {
             self.request(link, Urgency::Paced, Weight::Full);
         }
     }
