@@ -17,7 +17,7 @@ mod admission;
 mod blocks;
 pub(crate) mod incoming;
 pub(crate) mod key;
-mod key_store;
+pub(crate) mod key_store;
 mod key_table;
 pub(crate) mod keys;
 pub(crate) mod ledger;

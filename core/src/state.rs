@@ -58,6 +58,7 @@ impl State {
             pins: Pins::default(),
             own_scope: None,
             peer_scope: None,
+            peer_keys: None,
         };
         State {
             view,

@@ -71,6 +71,11 @@ impl Blocks {
         core::hint::black_box(bytes.flatten().fold(0, |all, byte| all | byte));
     }
 
+    /// The records of each block, including the released ones.
+    pub(super) fn contents(&self) -> impl Iterator<Item = &[u8]> {
+        self.all.iter().filter_map(|block| Some(&block.bytes.as_ref()?[..block.end as usize]))
+    }
+
     #[inline]
     pub(super) fn at_mut(&mut self, (block, offset): Address) -> &mut [u8] {
         let bytes = self.all[block as usize].bytes.as_mut();

@@ -21,6 +21,9 @@ const HEAD_LEN: usize = MARKS_LEN + 5;
 /// The number of records that a scan prefetches. They lie in write order, so a scan jumps around.
 const LOAD_AHEAD: usize = 32;
 
+/// The most records that a [selection](KeyStore::select) has.
+const MAX_SELECTED: usize = 4096;
+
 const WITHHELD: [Option<Withheld>; 3] = [None, Some(Withheld::Ahead), Some(Withheld::Dead)];
 
 /// The bit of the marks for [`SharedKey::is_early`]. The lower bits are an index into [`WITHHELD`].
@@ -82,6 +85,31 @@ impl KeyStore {
             loaded -= 1;
             rows.next().map(|row| (row.short, read(row, &self.parts.blocks)))
         })
+    }
+
+    /// Returns a store with only the wanted keys, or `None` if those are many. This reads the
+    /// records as they lie in memory, which is several times faster than [`range`](Self::range).
+    pub(crate) fn select(&self, cluster: u64, is_wanted: impl Fn(&[u8]) -> bool) -> Option<Self> {
+        let Parts { rows: all, blocks } = &*self.parts;
+        let mut rows = KeyTable::default();
+        let (mut count, mut bytes) = (0, 0);
+        let wanted = blocks.contents().flat_map(records).filter(|it| is_wanted(it.key));
+        for (found, record) in wanted.enumerate() {
+            if found == MAX_SELECTED {
+                return None;
+            }
+            // The record may be one that was replaced or removed.
+            let short = shared_short_id(cluster, record.key);
+            if let Some(row) = all.get(short)
+                && rows.get(short).is_none()
+            {
+                rows.put(short, |_| row.address());
+                count += 1;
+                bytes += len(&read(row, blocks));
+            }
+        }
+        let parts = Arc::new(Parts { rows, blocks: blocks.clone() });
+        Some(KeyStore { parts, len: count, bytes })
     }
 
     /// Stores a key. `note` gets the replaced key, if any, and returns the new `changed_at`.
@@ -146,22 +174,33 @@ impl KeyStore {
 
 impl Parts {
     /// Moves the records of a block that are still in use to the open block.
-    fn move_out(&mut self, block: u32, records: &[u8], cluster: u64) {
+    fn move_out(&mut self, block: u32, bytes: &[u8], cluster: u64) {
         let mut offset = 0;
-        while offset < records.len() {
-            let key = decode(&records[offset..]);
+        for key in records(bytes) {
             let address = (block, offset as u16);
             let short = shared_short_id(cluster, key.key);
             let len = len(&key);
             if self.rows.get(short).is_some_and(|row| row.address() == address) {
                 self.blocks.release(address, len);
                 let (address, record) = self.blocks.replace(None, len);
-                record.copy_from_slice(&records[offset..][..len]);
+                record.copy_from_slice(&bytes[offset..][..len]);
                 self.rows.put(short, |_| address);
             }
             offset += len;
         }
     }
+}
+
+/// Splits the bytes of a block.
+fn records(mut block: &[u8]) -> impl Iterator<Item = SharedKey<'_>> {
+    core::iter::from_fn(move || {
+        if block.is_empty() {
+            return None;
+        }
+        let record = decode(block);
+        block = &block[len(&record)..];
+        Some(record)
+    })
 }
 
 #[inline]

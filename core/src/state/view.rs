@@ -19,6 +19,7 @@ use crate::maps::participant::Participant;
 use crate::maps::senders::Moment;
 use crate::random;
 use crate::shared::key::SharedKey;
+use crate::shared::key_store::KeyStore;
 use crate::shared::view::{SharedRef, SharedView};
 use crate::sketch::FullSketch;
 use crate::state::held::Held;
@@ -65,6 +66,8 @@ pub struct View {
     pub(crate) own_scope: Option<Scope>,
     /// In a [narrowed](View::narrowed) view, the keys that the peer has asked for.
     pub(crate) peer_scope: Option<Scope>,
+    /// The shared keys in `peer_scope`, if they are few.
+    pub(crate) peer_keys: Option<KeyStore>,
 }
 
 impl View {
@@ -297,8 +300,9 @@ impl View {
             Some(Scope::Key(key)) => [shared_short_id(self.env.cluster, key); 2],
             _ => [0, ShortId::MAX],
         };
+        let store = self.peer_keys.as_ref().unwrap_or(&self.shared);
         around(range, move |first, last| {
-            let keys = self.shared.range(first.max(lowest), last.min(highest));
+            let keys = store.range(first.max(lowest), last.min(highest));
             let keys = keys.filter_map(|(short, key)| Some((short, self.for_peer(key)?)));
             merge(self.copies.between(first, last), keys)
         })
@@ -307,7 +311,11 @@ impl View {
     /// Returns the view from which to answer a visitor. Rounds see only the shared keys of `scope`
     /// in it. The view gets a sketch only if `needs_sketch`, because that takes a pass over keys.
     pub(crate) fn narrowed(&self, scope: Scope, needs_sketch: bool) -> View {
-        let view = View { peer_scope: Some(scope), ..self.clone() };
+        let peer_keys = match scope {
+            Scope::Key(_) => None,
+            _ => self.shared.select(self.env.cluster, |key| scope.has(key)),
+        };
+        let view = View { peer_scope: Some(scope), peer_keys, ..self.clone() };
         let others = view.in_range(Range::COMPLETE).filter(|(short, _)| *short != self.own_short());
         let full_sketch = needs_sketch.then(|| self.sketch_of(others));
         View { summary: Summary { full_sketch, ..view.summary }, ..view }

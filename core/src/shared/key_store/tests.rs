@@ -86,3 +86,23 @@ fn the_memory_follows_the_keys() {
         assert!(store.parts.blocks.capacity() <= used * 7 / 3 + (16 << 10), "{used}");
     }
 }
+
+#[test]
+fn a_selection_has_exactly_the_wanted_keys_unless_they_are_many() {
+    let mut store = KeyStore::default();
+    let mut oracle = Contents::new();
+    let mut rng = Rng::with_seed(first_seed());
+    for step in 0..10_000 {
+        change(&mut store, &mut oracle, &mut rng, step);
+        if step % 500 == 0 {
+            let selected = store.select(1, |key| key[1] < 99).expect("few keys");
+            let mut wanted = oracle.clone();
+            wanted.retain(|_, it| it.key[1] < 99);
+            assert!(contents(&selected) == wanted && selected.len() == wanted.len(), "{step}");
+        }
+    }
+    for key in (0..=MAX_SELECTED as u32).map(u32::to_be_bytes) {
+        store.put(shared_short_id(1, &key), &SharedKey::new(&key, &[]), |_| 0);
+    }
+    assert!(store.select(1, |key| key.len() == 4).is_none());
+}
