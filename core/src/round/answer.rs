@@ -52,20 +52,6 @@ pub(crate) fn answer(
     }
     note_findings(view, message, summary, &request, terms, cx);
     extensions.swept = summary.swept;
-    // A short SynAck leaves no budget. Its sender may start no round, so object now if that fits.
-    if terms.budget == 0 && message.kind == Kind::SynAck && extensions.are_worth_a_message() {
-        let draft = MessageDraft {
-            kind: Kind::Ack,
-            peer: Some((message.sender.short, message.sender.generation)),
-            missing: Vec::new(),
-            shared_first: false,
-            until: None,
-            progress: None,
-            request: Request::Nothing,
-        };
-        let bytes = write(view, draft, extensions, terms, cx);
-        return terms.allows_answer(bytes.len()).then_some(bytes);
-    }
     let has_news = !request.is_empty() || !missing.is_empty() || extensions.are_worth_a_message();
     if !needs_answer(message, has_news, terms) {
         return None;

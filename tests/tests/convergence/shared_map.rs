@@ -45,12 +45,6 @@ fn the_newest_write_wins_at_every_host() {
     run_all(1_000 * number("SEARCH", 1), &minimums, |seed| run(seed, STEPS));
 }
 
-/// A deleter forgets its delete, starts all rounds with the holder of the value, and then ends.
-#[test]
-fn a_short_answer_with_a_dead_value_gets_its_objection() {
-    run(1_001_723_309, STEPS);
-}
-
 fn the_newest_write_wins_with_pushes(runs: u64) {
     run_all(runs, &[("lost pushes", 5.0)], |seed| run(seed, &steps::with_pushes(STEPS)));
 }
